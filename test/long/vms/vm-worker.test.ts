@@ -121,25 +121,48 @@ describe("a worker with its own kernel", function () {
     assert.doesNotMatch(await vm.run("journalctl -b -u kubelet -o cat"), /Unable to read config path/);
   });
 
-  it("lets a pod signal its child with Ubuntu's AppArmor setting, from its main process and from an exec session", async () => {
-    // flannel's image is on every node, and has a shell.
-    const { flannel } = imageNames(releaseOf(defaultKubernetes));
+  /** What `signalChild` prints as a pod's main process, and in an exec session. The shell is BusyBox in that folder. */
+  async function signalsWith(folder: "/tools" | "/bin"): Promise<readonly string[]> {
     const inCluster = (words: string): Promise<string> => stack.run("cp1", `${kubectl} ${words}`);
-    assert.equal(await vm.run(`sysctl -n ${ubuntuSetting}`), "1");
+    // flannel's image is on every node, and has a shell.
+    const { flannel: image } = imageNames(releaseOf(defaultKubernetes));
+    const common = { image, volumeMounts: [{ name: "tools", mountPath: "/tools" }] };
+    const copy = ["/bin/sh", "-c", "for name in sh cat sleep; do cp -L /bin/sh /tools/$name; done"];
+    const [shell, script] = [`${folder}/sh`, `PATH=${folder}; ${signalChild}`];
+    const spec = {
+      initContainers: [{ ...common, name: "copy", command: copy }],
+      containers: [{ ...common, name: "signals", command: [shell, "-c", `${script}; exec sleep 3600`] }],
+      volumes: [{ name: "tools", emptyDir: {} }],
+    };
 
-    const main = `${signalChild}; exec sleep 3600`;
-    await inCluster(command`run signals --restart=Never --image ${flannel} --command -- sh -c ${main}`);
+    await inCluster(command`run signals --image ${image} --overrides ${JSON.stringify({ spec })}`);
     await inCluster("wait --for=condition=Ready pod/signals --timeout=300s");
-    const session = await inCluster(command`exec signals -- sh -c ${signalChild}`);
+    const session = await inCluster(command`exec signals -c signals -- ${shell} -c ${script}`);
     const log = await waitFor({
       what: "the pod's child to end",
       deadlineMs: 120_000,
-      probe: async () => /[^]*child ended.*/.exec(await inCluster("logs signals"))?.[0],
+      probe: async () => /[^]*child ended.*/.exec(await inCluster("logs signals -c signals"))?.[0],
     });
     await inCluster("delete pod signals --now");
+    return [log, session];
+  }
 
-    assert.match(log, /^cri-containerd\S* \(\w+\)\nchild ended with 143$/);
-    assert.match(session, /^cri-containerd\S*&unconfined \(\w+\)\nchild ended with 143\s*$/);
+  it("lets a pod signal its child with Ubuntu's AppArmor setting", async () => {
+    assert.equal(await vm.run(`sysctl -n ${ubuntuSetting}`), "1");
+
+    const outputs = await signalsWith("/tools");
+
+    for (const output of outputs) assert.match(output, /^cri-containerd\S*&unconfined [^]*ended with 143/);
+  });
+
+  it("lets a program that has a profile on the host do so too, without that setting", async () => {
+    assert.match(await vm.run("cat /sys/kernel/security/apparmor/profiles"), /^busybox /m);
+    await vm.run(`sysctl -w ${ubuntuSetting}=0`);
+
+    const outputs = await signalsWith("/bin");
+
+    await vm.run(`sysctl -w ${ubuntuSetting}=1`);
+    for (const output of outputs) assert.match(output, /^cri-containerd\S* \(enforce\)[^]*ended with 143/);
   });
 
   it("keeps its pods when containerd is replaced, and needs a reboot for the AppArmor profile", async () => {
