@@ -36,6 +36,8 @@ const controllerLabels = ["topology.kubernetes.io/region", "topology.kubernetes.
 /** Annotations that keelson keeps on a Node. */
 export const ownerAnnotation = "keelson.dev/owner";
 export const hostAnnotation = "keelson.dev/host";
+/** The host's node address, which is the only one that the node may announce to the pod network. */
+export const addressAnnotation = "keelson.dev/address";
 export const managedAnnotation = "keelson.dev/managed";
 /** Marks a Node that `keelson patch` or `keelson reboot` has not verified yet. Only they return it to service. */
 export const maintenanceAnnotation = "keelson.dev/maintenance";
@@ -54,13 +56,15 @@ export function servingAnnotationValue(serving: ServingFacts | undefined): strin
   return serving.isRead ? serving.ends : "unread";
 }
 
-const certificateExpirySummary = `annotation ${servingAnnotation}`;
-
 /**
  * Records the expiry of the certificate that the kubelet serves. Without one, records that a restart is pending. Pure.
  */
 export function servingPatch(ends = "unread"): NodePatch {
-  return { labels: {}, annotations: { [servingAnnotation]: ends }, summary: certificateExpirySummary };
+  return {
+    labels: {},
+    annotations: { [servingAnnotation]: ends },
+    summary: `annotation ${servingAnnotation}`,
+  };
 }
 
 /** Whether the kubelet serves a certificate from the cluster CA that is not about to expire. Pure. */
@@ -100,6 +104,7 @@ export interface NodePatch {
 
 /** The settings of a host and its cluster that show on its Node. */
 export type WantedNode = Pick<ClusterHost, "name" | "labels" | "taints" | "providerId"> &
+  Partial<Pick<ClusterHost, "nodeAddress">> &
   Pick<Cluster, "cloudProvider"> & {
     /** For a control plane host: `controlPlane.schedulable`, if the program sets it. */
     readonly schedulable?: boolean;
@@ -143,6 +148,7 @@ export function nodePatch(
   const wanted = {
     [ownerAnnotation]: clusterId,
     [hostAnnotation]: host.name,
+    ...(host.nodeAddress !== undefined && { [addressAnnotation]: host.nodeAddress }),
     [managedAnnotation]: JSON.stringify(managedOf(host)),
     ...(serving !== undefined && { [servingAnnotation]: serving }),
   };
@@ -280,6 +286,6 @@ function summarise({ labels, taints, annotations, providerId }: Omit<NodePatch, 
       ...(providerId === undefined ? [] : [`providerID ${providerId}`]),
       ...(drainAnnotation in annotations ? ["uncordon"] : []),
     ].join("; ") ||
-    (servingAnnotation in annotations ? certificateExpirySummary : `annotation ${managedAnnotation}`)
+    `annotation ${[servingAnnotation, addressAnnotation].find((key) => key in annotations) ?? managedAnnotation}`
   );
 }

@@ -1,6 +1,8 @@
 // Every node has a token of Canal, and RBAC cannot limit it to that node. A rule that is too strict breaks the pod
 // network, so compare these with the writes of each new Calico minor: `calico-node -startup`, Felix and the CNI plugin.
-import { type AdmissionPolicy, changes, sendersNode } from "./admission-policy.ts";
+import type { Cluster } from "../../../clusters/cluster.ts";
+import { addressAnnotation } from "../../core/api/node-settings.ts";
+import { type AdmissionPolicy, changes, isKubelet, sendersNode } from "./admission-policy.ts";
 
 const who = "request.userInfo.username == 'system:serviceaccount:kube-system:canal'";
 
@@ -71,5 +73,40 @@ const settings: AdmissionPolicy = {
   ],
 };
 
-/** The policies that keep Canal's token to the node that has it. */
-export const canalPolicies: readonly AdmissionPolicy[] = [nodes, pods, settings];
+const publicIp = "flannel.alpha.coreos.com/public-ip";
+
+/** With these, an administrator gives flannel another address, such as that of a NAT. */
+const overrides = [`${publicIp}-overwrite`, "flannel.alpha.coreos.com/node-public-ip"];
+
+/** The other nodes send pod traffic to the address that flannel announces, and their firewalls admit it. */
+function addresses(onlyWarns: boolean): AdmissionPolicy {
+  const sources = JSON.stringify([addressAnnotation, ...overrides]);
+  const isDeclared = `${sources}.exists(k, variables.annotationsBefore[?k] == variables.annotationsAfter[?'${publicIp}'])`;
+  return {
+    name: "keelson-canal-addresses",
+    onlyWarns,
+    who: `${who} || ${isKubelet}`,
+    resources: ["nodes", "nodes/status"],
+    operations: ["CREATE", "UPDATE"],
+    forbids: [
+      {
+        when: `'${publicIp}' in variables.annotations && '${addressAnnotation}' in variables.annotationsBefore && !${isDeclared}`,
+        message: `a node can announce only the address in its annotation ${addressAnnotation}. If its address has changed, correct the program and run "pulumi up"`,
+      },
+      {
+        when: `variables.annotations.exists(k, k in ${JSON.stringify(overrides)})`,
+        message: "only an administrator can give flannel another address",
+      },
+    ],
+  };
+}
+
+/** The policies that keep the pod network's records to the node that they describe. */
+export function canalPolicies({
+  network,
+  cloudProvider,
+}: Pick<Cluster, "network" | "cloudProvider">): readonly AdmissionPolicy[] {
+  // Then flannel announces an address that the program does not declare: the interface's, or the one that the cloud lists first.
+  const isAddressUnknown = network.interface !== undefined || cloudProvider !== undefined;
+  return [addresses(isAddressUnknown), nodes, pods, settings];
+}

@@ -29,7 +29,7 @@ import { readStates } from "./states.ts";
 type Reporter = Pick<Operation, "signal" | "preview" | "onIntent" | "onWarning">;
 
 interface Request {
-  readonly cluster: Pick<Cluster, "name" | "network">;
+  readonly cluster: Pick<Cluster, "name" | "network" | "cloudProvider">;
   readonly labels?: DeclaredLabels | undefined;
 }
 
@@ -58,7 +58,7 @@ export async function reconcileNodePolicies(
     mirrorPodPolicy(labels.components, ownPods.length > 0),
     eventPolicy,
     // Another CNI plugin may have a service account of the same name.
-    ...(cluster.network.cni === "canal" ? canalPolicies : []),
+    ...(cluster.network.cni === "canal" ? canalPolicies(cluster) : []),
   ]
     .flatMap(admissionObjects)
     .map(withManagedMetadata);

@@ -118,7 +118,7 @@ for (const version of apiServerVersions) {
     });
 
     it("leave the service account of another CNI plugin alone", async () => {
-      await reconcile({ cni: "none" });
+      await reconcile({ network: { cni: "none" } });
 
       const names = (await api.list(ValidatingAdmissionPolicy)).map(({ metadata }) => metadata.name);
       assert.deepEqual(names, [
@@ -136,6 +136,29 @@ for (const version of apiServerVersions) {
         assert.equal(await verdictOn(scene.kubelet, patch(w1, { spec })), "keelson-kubelet-nodes");
 
       await api.patch(Node, "w1", { spec: { unschedulable: null } });
+    });
+
+    it("let flannel announce an address that an administrator has chosen, or that keelson cannot know", async () => {
+      const flannel = "flannel.alpha.coreos.com";
+      const annotate = (key: string, value: string | null) => ({
+        metadata: { annotations: { [key]: value } },
+      });
+      const announce = patch(`${w1}/status`, annotate(`${flannel}/public-ip`, "198.51.100.1"));
+      await enforce();
+
+      for (const [key, value, original] of [
+        [`${flannel}/public-ip-overwrite`, "198.51.100.1", null],
+        [`${flannel}/node-public-ip`, "198.51.100.1", null],
+        ["keelson.dev/address", null, "192.0.2.1"],
+      ] as const) {
+        assert.equal(await verdictOn(scene.canal, announce), "keelson-canal-addresses");
+        await api.patch(Node, "w1", annotate(key, value));
+        assert.equal(await verdictOn(scene.canal, announce), "admitted", key);
+        await api.patch(Node, "w1", annotate(key, original));
+      }
+
+      await reconcile({ network: { interface: "eth1" } });
+      await until(scene.canal, announce, "admitted");
     });
 
     it("keep a pod's token from writing or editing another kubelet's Event, in both API groups", async () => {
@@ -243,9 +266,9 @@ for (const version of apiServerVersions) {
     /** Returns its warnings, and then its steps. */
     async function reconcile({
       preview = false,
-      cni = "canal",
+      network = {},
       labels = { nodes: ["disk"], components: [] },
-    }: { preview?: boolean; cni?: "canal" | "none"; labels?: DeclaredLabels | undefined } = {}): Promise<
+    }: { preview?: boolean; network?: object; labels?: DeclaredLabels | undefined } = {}): Promise<
       readonly string[]
     > {
       const said: string[] = [];
@@ -257,7 +280,7 @@ for (const version of apiServerVersions) {
           onWarning: ({ kind, message }) => said.push(`${kind}: ${message}`),
         },
         server.client,
-        { cluster: { ...cluster, network: { ...cluster.network, cni } }, labels },
+        { cluster: { ...cluster, network: { ...cluster.network, ...network } }, labels },
       );
       return said;
     }
@@ -307,10 +330,11 @@ function fixtures(): readonly KubeObject[] {
   });
   const node = (name: string) => {
     const labels = { "keelson.dev/pool": "general", "kubernetes.io/hostname": name };
+    const annotations = { "keelson.dev/owner": "id", "keelson.dev/address": `192.0.2.${name.at(-1)}` };
     return {
       apiVersion: "v1",
       kind: "Node",
-      metadata: { name, labels, annotations: { "keelson.dev/owner": "id" } },
+      metadata: { name, labels, annotations },
     };
   };
   const calico = (kind: string, spec: object) => ({

@@ -59,9 +59,10 @@ export async function tryWrites(writes: Writes): Promise<Record<"admitted" | "re
 export async function neededWrites(scene: Scene): Promise<Writes> {
   const { kubelet, canal, node, pod } = scene;
   const own = `/api/v1/nodes/${node}`;
+  const { metadata } = await scene.admin.request<KubeObject>({ path: own });
   const lease = {
     "flannel.alpha.coreos.com/backend-data": '{"VNI":1}',
-    "flannel.alpha.coreos.com/public-ip": "192.0.2.1",
+    "flannel.alpha.coreos.com/public-ip": metadata.annotations!["keelson.dev/address"],
   };
   const condition = { type: "NetworkUnavailable", status: "False", reason: "FlannelIsUp" };
   const defaults = { "kubernetes.io/hostname": node, "kubernetes.io/os": "linux" };
@@ -127,6 +128,8 @@ export async function dangerousWrites(scene: Scene): Promise<Writes> {
     "drops its hostname": labels({ "kubernetes.io/hostname": null }),
     "forges a record of keelson": annotations({ "keelson.dev/draining": "true" }),
     "removes a record of keelson": annotations({ "keelson.dev/owner": null }),
+    "announces another address": annotations({ "flannel.alpha.coreos.com/public-ip": "192.0.2.99" }),
+    "overrides its address": annotations({ "flannel.alpha.coreos.com/public-ip-overwrite": "192.0.2.99" }),
     "blocks its Node's deletion": finalizer,
     ...(label !== undefined && { "takes a declared label": labels({ [label]: "forged" }) }),
   };

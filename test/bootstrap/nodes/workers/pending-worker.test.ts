@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import {
+  addressAnnotation,
   hostAnnotation,
   managedAnnotation,
   ownerAnnotation,
@@ -20,6 +21,7 @@ const { clusterId } = identity;
 const annotations = {
   [ownerAnnotation]: clusterId,
   [hostAnnotation]: "w1",
+  [addressAnnotation]: clusterHost("worker").nodeAddress,
   [managedAnnotation]: JSON.stringify({ labels: ["tier"], taints: [] }),
   ...servingPatch("2099-01-01").annotations,
   "keelson.dev/serving-request": "recorded",
