@@ -12,6 +12,7 @@ import {
 import { describeLong } from "../../support/harness/long.ts";
 import { api, notes, PlatformLab, podinfo, query, shop } from "../../support/platform/platform-lab.ts";
 import { skipWithoutLocalMachines } from "../../support/harness/skip.ts";
+import { describeConfinement } from "../../support/workers/confinement.ts";
 
 describeLong("Contour replacing Traefik, on two workers", () => {
   // Otherwise the first test would compile Contour, and starve the cluster whose requests it counts.
@@ -57,4 +58,6 @@ describeLong("Contour replacing Traefik, on two workers", () => {
   itGainsRollout(lab);
   itFailsOver(lab);
   itSwitchesIssuers(lab);
+
+  describeConfinement(lab, ["kubelet", "kube-system/canal", "keelson-gateway/contour"]);
 });

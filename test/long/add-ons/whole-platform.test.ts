@@ -1,6 +1,8 @@
 import assert from "node:assert/strict";
 import { at, listAt } from "../../../constructs/values/manifest-fields.ts";
 import { localMachines } from "../../../internal/machines/index.ts";
+import { defaultKubernetes, resolveBundle } from "../../../internal/toolchain/index.ts";
+import type { FileDigest } from "../../../internal/toolchain/verify.ts";
 import { standardAlerts } from "../../../platform/monitoring/alerts.ts";
 import { dashboard } from "../../../platform/monitoring/dashboard.ts";
 import {
@@ -12,9 +14,20 @@ import {
 import { during, eventually, send } from "../../support/platform/gateway-requests.ts";
 import { describeLong } from "../../support/harness/long.ts";
 import { notes, PlatformLab, podinfo, query, shop } from "../../support/platform/platform-lab.ts";
+import { importImages } from "../../support/clusters/on-machine.ts";
+import { skipWithoutLocalMachines } from "../../support/harness/skip.ts";
 import { describeConfinement } from "../../support/workers/confinement.ts";
+import { resolveSparkImages } from "../../tools/spark-images.ts";
 
 describeLong("All platform add-ons, on one control plane host and one worker", () => {
+  let spark: FileDigest;
+  // Otherwise the builds would starve the running cluster.
+  before(async function () {
+    skipWithoutLocalMachines(this);
+    this.timeout(3_600_000);
+    await resolveBundle(defaultKubernetes, { extraImages: ["jaeger"] });
+    spark = await resolveSparkImages();
+  });
   const lab = new PlatformLab("test", { rollout: "none" });
 
   it("serves podinfo after one run", async () => {
@@ -34,11 +47,6 @@ describeLong("All platform add-ons, on one control plane host and one worker", (
   });
 
   itRoutes(lab);
-
-  describeConfinement(
-    () => ({ admin: lab.client, kubeconfig: lab.kubeconfig, machine: lab.machine("w1"), node: "w1" }),
-    "cp1",
-  );
 
   it("scales under load", async () => {
     const web = "/apis/apps/v1/namespaces/shop/deployments/web";
@@ -100,5 +108,14 @@ describeLong("All platform add-ons, on one control plane host and one worker", (
     await localMachines().start(lab.machine("w1"));
 
     await lab.expectBody(`${shop}store/${hash}`, /before the dark/, 300);
+  });
+
+  describe("with traces and Spark too", () => {
+    before(async () => {
+      await importImages(lab.machine("cp1"), spark);
+      await lab.up({ platform: { traces: true, spark: true } });
+    });
+
+    describeConfinement(lab, ["kubelet", "kube-system/canal", "keelson-gateway/traefik"]);
   });
 });

@@ -1,7 +1,6 @@
-import assert from "node:assert/strict";
 import { localMachines } from "../../../internal/machines/index.ts";
-import { SshPool } from "../../../internal/ssh/pool.ts";
 import type { FileDigest } from "../../../internal/toolchain/verify.ts";
+import { importImages, onMachine } from "../clusters/on-machine.ts";
 import { succeed } from "../harness/command.ts";
 import { PodLab } from "./pod-lab.ts";
 
@@ -25,19 +24,8 @@ export class SingleNodeLab extends PodLab {
     await this.connect();
     if (!this.#hasStorage)
       succeed(await this.kubectl("taint", "node", "cp1", "node-role.kubernetes.io/control-plane-"));
-    const [machine] = await localMachines().list(this.fleet);
-    const found = await localMachines().inspect(machine ?? "");
-    assert.ok(found);
-    const pool = new SshPool();
-    try {
-      const runner = pool.get("cp1", found.machine);
-      for (const { path, sha256 } of archives) {
-        await runner.upload(path, "/var/tmp/images.tar", { sha256 });
-        await runner.run("ctr -n k8s.io images import --local /var/tmp/images.tar && rm /var/tmp/images.tar");
-      }
-      for (const command of commands) await runner.run(command);
-    } finally {
-      await pool.close();
-    }
+    const [machine = ""] = await localMachines().list(this.fleet);
+    for (const archive of archives) await importImages(machine, archive);
+    for (const command of commands) await onMachine(machine, command);
   }
 }

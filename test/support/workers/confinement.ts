@@ -1,12 +1,19 @@
 import assert from "node:assert/strict";
 import type { KubeClient } from "../../../internal/kube/client.ts";
 import { textAt } from "../../../internal/kube/model/manifest-fields.ts";
+import type { PlatformLab } from "../platform/platform-lab.ts";
 import { credentialsOf, podsOn, type Worker } from "./credentials.ts";
 import { dangerousWrites, neededWrites, tryWrites } from "./node-writes.ts";
 import { documentedReach, foreignSecrets, type Reach, reachOf } from "./reach.ts";
 
-/** Tests what root on a worker can do with the credentials that it finds there. It only reviews, and sends dry runs. */
-export function describeConfinement(workerOf: () => Worker, otherNode: string): void {
+const otherNode = "cp1";
+
+/**
+ * Tests what root on w1 can do with the credentials that it finds there. It only reviews, and sends dry runs.
+ *
+ * @param expected credentials from the table in SECURITY.md that the search must find
+ */
+export function describeConfinement(lab: PlatformLab, expected: readonly string[]): void {
   describe("the credentials on a worker", () => {
     let worker: Worker;
     let credentials: ReadonlyMap<string, KubeClient> = new Map();
@@ -14,7 +21,7 @@ export function describeConfinement(workerOf: () => Worker, otherNode: string): 
     const kubelet = (): KubeClient => clientOf(`system:node:${worker.node}`);
 
     before(async () => {
-      worker = workerOf();
+      worker = { admin: lab.client, kubeconfig: lab.kubeconfig, machine: lab.machine("w1"), node: "w1" };
       credentials = await credentialsOf(worker);
     });
 
@@ -23,15 +30,20 @@ export function describeConfinement(workerOf: () => Worker, otherNode: string): 
     });
 
     it("may write, and read Secrets, exactly as SECURITY.md says", async () => {
-      const found: Record<string, Reach> = {};
+      const documented = await documentedReach();
+      const found = new Map<string, Reach>();
       for (const [user, client] of credentials) {
         const name = client === kubelet() ? "kubelet" : user.replace(/^system:serviceaccount:(.+):/, "$1/");
         const { writes, secrets } = await reachOf(worker.admin, client, otherNode);
         console.log(`        ${name}: writes [${writes.join(" ")}], reads Secrets in [${secrets.join(" ")}]`);
-        if (writes.length + secrets.length > 0) found[name] = { writes, secrets };
+        found.set(name, { writes, secrets });
       }
 
-      assert.deepEqual(found, await documentedReach());
+      const names = [...new Set([...found.keys(), ...expected])];
+      assert.deepEqual(
+        found,
+        new Map(names.map((name) => [name, documented[name] ?? { writes: [], secrets: [] }])),
+      );
     });
 
     it("give the kubelet no Secret of another node's pods", async () => {
