@@ -1,10 +1,15 @@
 import assert from "node:assert/strict";
-import { readFile } from "node:fs/promises";
+import { readFileSync } from "node:fs";
 import { succeed } from "../harness/command.ts";
 import type { IncidentLab } from "./lab.ts";
 import type { Incident } from "./story.ts";
 
 const guide = new URL("../../../docs/guides/troubleshooting.md", import.meta.url);
+
+// Read on loading, because CI loads the long tests but does not run them.
+const [deployOne] =
+  /^npx keelson up --only .*/m.exec(readFileSync(guide, "utf8")) ??
+  assert.fail("the guide has no such command");
 
 export const crashingApp: Incident = {
   title: "a crashing app",
@@ -24,11 +29,9 @@ export const crashingApp: Incident = {
   },
   tests: {
     "the guide's command deploys a single Workload": async (lab) => {
-      const [command] =
-        /^pulumi up --target .*/m.exec(await readFile(guide, "utf8")) ?? assert.fail("no command");
       lab.program.release += 1;
 
-      succeed(await lab.type(`${command} --yes`));
+      succeed(await lab.type(`${deployOne} --yes`));
 
       await lab.assertShopAnswers();
     },
