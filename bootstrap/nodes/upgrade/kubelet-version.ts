@@ -16,6 +16,7 @@ import { changeScript, newKubelet } from "../../host-config/kubelet-settings/cha
 import { kubeletDifferences } from "../../host-config/kubelet-settings/difference.ts";
 import { tryKubelet } from "../../host-config/kubelet-settings/phase.ts";
 import { isDeferredKubelet } from "../../phases/runtime/binaries.ts";
+import { recordLoadedCertificate } from "../../phases/node/kubelet-report.ts";
 import { apiOf } from "../../phases/node/node.ts";
 import type { NodeView } from "../../phases/node/node.ts";
 import { stopStaticPodsScript, prepareStaticPodRestart, waitForStaticPods } from "./static-pod-restart.ts";
@@ -140,6 +141,7 @@ async function replaceKubelet(view: NodeView, context: ChangeContext, file: Bund
     onWaiting: log,
   });
   if (hasOwnPods) await waitForStaticPods(view, context);
+  await recordLoadedCertificate(view);
 }
 
 function clientOf({ client, cluster }: NodeView): KubeClient {

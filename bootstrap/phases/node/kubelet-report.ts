@@ -1,4 +1,5 @@
 import { waitFor } from "../../../internal/waiting/wait.ts";
+import { servingAnnotation, servingPatch } from "../../core/api/node-settings.ts";
 import { diagnoseKubelet } from "../../core/host/diagnose-kubelet.ts";
 import type { NodeFacts } from "../../core/host/node-facts.ts";
 import type { ChangeContext } from "../../core/host/view.ts";
@@ -43,4 +44,15 @@ export async function waitForRestartedKubelet(
         .join("; "),
     onWaiting: log,
   });
+  await recordLoadedCertificate(view);
+}
+
+/**
+ * Records on the Node that a restarted kubelet has loaded its first serving certificate. As a step of its own, this
+ * would be missing from the preview, which plans with the facts from before the restart.
+ */
+export async function recordLoadedCertificate(view: NodeView): Promise<void> {
+  const { serving } = view.facts.kubernetes;
+  if (serving?.signer === "cluster" && view.node?.annotations[servingAnnotation] === "unread")
+    await apiOf(view).patchNode(view.host.nodeName, servingPatch(serving.ends));
 }
