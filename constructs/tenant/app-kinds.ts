@@ -46,6 +46,14 @@ const ownReferences = (expression: string): AdmissionRule => ({
   message: 'the name of a backend or filter must not contain "@"',
 });
 
+// Annotations can name a Middleware or ServersTransport only in that form, so these may name the namespace's own.
+const ownAnnotatedReferences: AdmissionRule = {
+  expression:
+    "variables.annotations.all(key, !key.startsWith('traefik.ingress.kubernetes.io/') || variables.annotations[key].split(',').all(name, !name.contains('@') || (name.trim().startsWith(request.namespace + '-') && name.trim().endsWith('@kubernetescrd'))))",
+  message:
+    'an annotation of Traefik must name an object of its own namespace, as "<namespace>-<name>@kubernetescrd"',
+};
+
 const routeRules = items("object.spec.?rules");
 const plainFilters = (owner: string): string =>
   `${items(`${owner}.?filters`)}.all(f, !f.?extensionRef.?name.orValue('').contains('@'))`;
@@ -101,6 +109,7 @@ const ingress: AppKind = {
         "variables.annotations.all(key, !key.lowerAscii().contains('pathmatcher') || variables.annotations[key].matches('^[A-Za-z]+$'))",
       message: "the annotation router.pathmatcher must be the name of a matcher",
     },
+    ownAnnotatedReferences,
     servedCertificates(
       `${items("object.spec.?tls")}.all(t, !has(t.secretName) || t.secretName.endsWith('${certificateSuffix}'))`,
     ),
@@ -117,6 +126,9 @@ const secret: AppKind = {
   ],
 };
 
+/** Hetzner's controller takes over the load balancer of that name, which may be the gateway's or the API's. */
+const loadBalancerName = "[?'load-balancer.hetzner.cloud/name']";
+
 const service: AppKind = {
   isBuiltIn: true,
   rules: [
@@ -124,6 +136,12 @@ const service: AppKind = {
       expression: `${items("object.spec.?externalIPs")}.all(ip, oldObject != null && ip in ${items("oldObject.spec.?externalIPs")})`,
       message: "a Service must not have externalIPs, with which it could take the traffic of any address",
     },
+    {
+      expression: `!variables.annotations${loadBalancerName}.hasValue() || (oldObject != null && variables.annotations${loadBalancerName} == oldObject.metadata.?annotations${loadBalancerName}) || ${isClusterWideAuthor}`,
+      message:
+        "only an administrator may name a Service's load balancer, because that takes over an existing one",
+    },
+    ownAnnotatedReferences,
   ],
 };
 
@@ -143,13 +161,16 @@ const certificate: AppKind = {
   ],
 };
 
+/** Contour reads both spellings under `tcpproxy`. */
+const includedNamespaces = `${items("object.spec.?includes")}.map(i, i.?namespace.orValue('')) + ['include', 'includes'].map(field, object.spec.?tcpproxy[?field].?namespace.orValue(''))`;
+
 const httpProxy: AppKind = {
   // A rollout's placeholder has a name under `.<namespace>.invalid`.
   hosts:
     "has(object.spec.virtualhost) ? [object.spec.virtualhost.fqdn].filter(h, !h.endsWith('.' + request.namespace + '.invalid')) : []",
   rules: [
     {
-      expression: `${items("object.spec.?includes")}.all(i, i.?namespace.orValue(request.namespace) == request.namespace)`,
+      expression: `(${includedNamespaces}).all(name, name in ['', request.namespace])`,
       message: "an HTTPProxy must not include one of another namespace",
     },
   ],

@@ -299,6 +299,12 @@ spec:
     - expression: '!(variables.resource in ["/services"]) || (object.spec.?externalIPs.orValue([]).all(ip, oldObject != null && ip in oldObject.spec.?externalIPs.orValue([])))'
       message: a Service must not have externalIPs, with which it could take the traffic of any address
       reason: Forbidden
+    - expression: "!(variables.resource in [\"/services\"]) || (!variables.annotations[?'load-balancer.hetzner.cloud/name'].hasValue() || (oldObject != null && variables.annotations[?'load-balancer.hetzner.cloud/name'] == oldObject.metadata.?annotations[?'load-balancer.hetzner.cloud/name']) || authorizer.group(request.resource.group).resource(request.resource.resource).check('create').allowed())"
+      message: only an administrator may name a Service's load balancer, because that takes over an existing one
+      reason: Forbidden
+    - expression: "!(variables.resource in [\"/services\",\"networking.k8s.io/ingresses\"]) || (variables.annotations.all(key, !key.startsWith('traefik.ingress.kubernetes.io/') || variables.annotations[key].split(',').all(name, !name.contains('@') || (name.trim().startsWith(request.namespace + '-') && name.trim().endsWith('@kubernetescrd')))))"
+      message: an annotation of Traefik must name an object of its own namespace, as "<namespace>-<name>@kubernetescrd"
+      reason: Forbidden
     - expression: '!(variables.resource in ["apps/deployments","apps/statefulsets","apps/daemonsets","batch/jobs"]) || (!object.spec.template.spec.?nodeName.hasValue() || (oldObject != null && object.spec.template.spec.?nodeName == oldObject.spec.template.spec.?nodeName))'
       message: a pod must not set nodeName, which bypasses taints. Use a node selector
       reason: Forbidden
@@ -344,7 +350,7 @@ spec:
     - expression: "!(variables.resource in [\"traefik.io/traefikservices\"]) || (object.spec.?weighted.?services.orValue([]).all(s, !(s.name + s.?serversTransport.orValue('')).contains('@') && s.?middlewares.orValue([]).all(m, !m.name.contains('@'))))"
       message: the name of a backend or filter must not contain "@"
       reason: Forbidden
-    - expression: '!(variables.resource in ["projectcontour.io/httpproxies"]) || (object.spec.?includes.orValue([]).all(i, i.?namespace.orValue(request.namespace) == request.namespace))'
+    - expression: "!(variables.resource in [\"projectcontour.io/httpproxies\"]) || ((object.spec.?includes.orValue([]).map(i, i.?namespace.orValue('')) + ['include', 'includes'].map(field, object.spec.?tcpproxy[?field].?namespace.orValue(''))).all(name, name in ['', request.namespace]))"
       message: an HTTPProxy must not include one of another namespace
       reason: Forbidden
     - expression: "!(variables.resource in [\"cert-manager.io/certificates\"]) || (object.spec.all(field, field in [\"commonName\",\"dnsNames\",\"issuerRef\",\"privateKey\",\"signatureAlgorithm\",\"usages\",\"isCA\",\"secretName\",\"secretTemplate\",\"keystores\",\"additionalOutputFormats\",\"encodeUsagesInRequest\",\"duration\",\"renewBefore\",\"renewBeforePercentage\",\"renewal\",\"revisionHistoryLimit\"]) && !object.spec.?isCA.orValue(false) && !object.spec.?usages.orValue([]).exists(u, u in ['cert sign', 'crl sign']))"

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { issueCredential, tenantKubeconfig } from "../../../cli/kubeconfig/tenant-credential.ts";
 import type { Profile } from "../../../clusters/profile.ts";
-import { Tenant } from "../../../constructs/index.ts";
+import { canary, Route, Tenant, WebService } from "../../../constructs/index.ts";
 import { render } from "../../../constructs/testing/index.ts";
 import { KubeApi } from "../../../internal/kube/api.ts";
 import { applyObjects } from "../../../internal/kube/apply.ts";
@@ -23,7 +23,9 @@ import * as cases from "../../support/constructs/tenant-cases.ts";
 import { describeLong } from "../../support/harness/long.ts";
 import { defineAppKinds } from "../../support/kube/app-crds.ts";
 import { ControlledCluster } from "../../support/kube/controlled-cluster.ts";
+import { addOnAccount } from "../../support/platform/add-on-account.ts";
 import { eventually } from "../../support/platform/gateway-requests.ts";
+import { binaryOf, freeAddress } from "../../support/platform/monitoring-binaries.ts";
 
 const options = { fieldManager: "keelson-test" };
 const controlPlane = "node-role.kubernetes.io/control-plane";
@@ -243,6 +245,45 @@ describeLong("A Tenant with hosts, on a real API server", function () {
 
     await cluster.api.patch(kindOf(route), metadata, { metadata: { finalizers: null } });
     await cluster.api.patch(Deployment, metadata, { spec: { replicas: 0 } });
+  });
+
+  it("admits what cert-manager writes for a team, with the permissions of its add-on", async () => {
+    const solvers = [{ http01: { gatewayHTTPRoute: {} } }, { http01: { ingress: {} } }];
+    const certificates = { acme: { email: "admin@example.com", solvers } };
+    const { kubeconfig } = await addOnAccount(cluster.server, { certificates });
+    const controller = await kubeClient({ kubeconfig });
+
+    try {
+      for (const object of cases.ofCertManager) await admits(object, new KubeApi(controller));
+    } finally {
+      controller.close();
+    }
+  });
+
+  it("lets Flagger create the primary version and the route of a team's rollout", async () => {
+    const { args, kubeconfigPath } = await addOnAccount(cluster.server, { rollouts: true });
+    cluster.run(await binaryOf("flagger"), [
+      ...args,
+      `-kubeconfig=${kubeconfigPath}`,
+      `-port=${(await freeAddress()).split(":")[1]!}`,
+      `-metrics-server=http://${await freeAddress()}`,
+    ]);
+    const gateway = { name: "gateway", namespace: "keelson-gateway", className: "gateway" };
+    const { objects } = render(
+      (chart) => {
+        const common = { image: "registry.example/api:1.0.0", port: 8080, health: { ready: "/" } } as const;
+        const to = new WebService(chart, "next", { ...common, rollout: canary() });
+        new Route(chart, "public", { host: "next.shop.example.com", to, tls: true });
+      },
+      { namespace: "shop", profile: { ...addOnProfile, gateway } },
+    );
+
+    for (const object of objects) await team.apply(kindOf(object), { ...object }, options);
+
+    await eventually(async () => {
+      const route = await team.read(kindOf(cases.route({})), { name: "next-release", namespace: "shop" });
+      assert.deepEqual(valueAt(route, "spec.hostnames"), ["next.shop.example.com"]);
+    }, 300);
   });
 });
 

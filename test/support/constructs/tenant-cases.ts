@@ -90,6 +90,15 @@ const pathMatcher = (value: string): KubeObject =>
 const including = (namespace: string): KubeObject =>
   proxy({ virtualhost: { fqdn: own }, includes: [{ name: "child", namespace }] });
 
+const includingTcp = (field: string, namespace: string): KubeObject =>
+  proxy({
+    virtualhost: { fqdn: own, tls: { passthrough: true } },
+    tcpproxy: { [field]: { name: "child", namespace } },
+  });
+const annotated = (key: string, value: string): object => ({
+  [`traefik.ingress.kubernetes.io/${key}`]: value,
+});
+
 /** An object that the policy admits, a similar one that it refuses, and its reason. */
 export const nearMisses: Readonly<Record<string, readonly [KubeObject, KubeObject, RegExp]>> = {
   "a route without hostnames": [
@@ -107,6 +116,11 @@ export const nearMisses: Readonly<Record<string, readonly [KubeObject, KubeObjec
   "a default backend": [ingress({}), ingress({ defaultBackend: backend }), /every host/],
   "a Gateway's address": [gateway({}), gateway({}, { addresses: [{ value: "192.0.2.1" }] }), /its address/],
   "an external IP": [service({}), service({ externalIPs: ["192.0.2.1"] }), /externalIPs/],
+  "an existing load balancer": [
+    service({ type: "LoadBalancer" }, { "load-balancer.hetzner.cloud/type": "lb11" }),
+    service({ type: "LoadBalancer" }, { "load-balancer.hetzner.cloud/name": "edge-api" }),
+    /takes over an existing one/,
+  ],
   "a listener's own certificate": [gateway(tls("web-tls")), gateway(tls("web")), /must end in "-tls"/],
   "an Ingress's own certificate": [
     ingress({ tls: [{ secretName: "web-tls" }] }),
@@ -159,6 +173,21 @@ export const nearMisses: Readonly<Record<string, readonly [KubeObject, KubeObjec
     /"@"/,
   ],
   "a weighted backend of another provider": [weighted("web"), weighted("api@internal"), /"@"/],
+  "another namespace's Middleware on an Ingress": [
+    ingress({}, annotated("router.middlewares", "shop-login@kubernetescrd, shop-limit@kubernetescrd")),
+    ingress({}, annotated("router.middlewares", "shop-login@kubernetescrd, blog-token@kubernetescrd")),
+    /of its own namespace/,
+  ],
+  "another provider's Middleware on an Ingress": [
+    ingress({}, annotated("router.entrypoints", "web")),
+    ingress({}, annotated("router.Middlewares", "shop-login@file")),
+    /of its own namespace/,
+  ],
+  "another namespace's ServersTransport on a Service": [
+    service({}, annotated("service.serverstransport", "shop-mtls@kubernetescrd")),
+    service({}, annotated("service.serverstransport", "blog-mtls@kubernetescrd")),
+    /of its own namespace/,
+  ],
   "a mirror": [
     weighted("web"),
     traefik("TraefikService", { mirroring: { name: "web" } }),
@@ -170,6 +199,12 @@ export const nearMisses: Readonly<Record<string, readonly [KubeObject, KubeObjec
     /only an administrator/,
   ],
   "another namespace's HTTPProxy": [including("shop"), including("blog"), /another namespace/],
+  ...Object.fromEntries(
+    ["include", "includes"].map((field) => [
+      `another namespace's HTTPProxy in tcpproxy.${field}`,
+      [includingTcp(field, "shop"), includingTcp(field, "blog"), /another namespace/],
+    ]),
+  ),
   "another namespace's placeholder": [
     proxy({ virtualhost: { fqdn: "web.shop.invalid" } }),
     proxy({ virtualhost: { fqdn: "web.blog.invalid" } }),
@@ -215,3 +250,36 @@ export const podOwners = {
     objectOf("batch/v1", "CronJob", { spec: { schedule: "@daily", jobTemplate: jobSpec(more) } }),
 };
 export const replicaSet = controller("ReplicaSet");
+
+const issuerRef = { kind: "ClusterIssuer", name: "keelson" };
+const request = Buffer.from("request").toString("base64");
+const challengePath = "/.well-known/acme-challenge/token";
+const solver = { name: "cm-acme-http-solver-abcde", port: 8089 };
+
+/** What cert-manager 1.21 writes to issue a certificate with an HTTP-01 challenge, from its source. */
+export const ofCertManager: readonly KubeObject[] = [
+  certificate({ usages: ["digital signature", "key encipherment"] }),
+  objectOf("cert-manager.io/v1", "CertificateRequest", { spec: { issuerRef, request } }),
+  objectOf("acme.cert-manager.io/v1", "Order", { spec: { issuerRef, request, dnsNames: [own] } }),
+  objectOf("acme.cert-manager.io/v1", "Challenge", {
+    spec: {
+      ...{ issuerRef, dnsName: own, type: "HTTP-01", solver: {}, token: "token", key: "key" },
+      ...{ url: "https://acme.example/1", authorizationURL: "https://acme.example/2" },
+    },
+  }),
+  podOwners.Pod({ nodeSelector: { "kubernetes.io/os": "linux" }, automountServiceAccountToken: false }),
+  service({}, { "auth.istio.io/8089": "NONE" }),
+  route({
+    rules: [
+      {
+        matches: [{ path: { type: "Exact", value: challengePath } }],
+        backendRefs: [{ ...solver, group: "", kind: "Service", namespace: "shop", weight: 1 }],
+      },
+    ],
+  }),
+  ingress(
+    { rules: [ingressRule(own, challengePath)] },
+    { "nginx.ingress.kubernetes.io/whitelist-source-range": "0.0.0.0/0,::/0" },
+  ),
+  tlsSecret("case-tls"),
+];
