@@ -34,6 +34,7 @@ export const aws: Vendor = {
     repo: "https://kubernetes-sigs.github.io/aws-ebs-csi-driver",
     chart: "aws-ebs-csi-driver",
     version: "2.64.0",
+    hasNodeWriters: true,
     driver: "ebs.csi.aws.com",
     parameters: { type: "gp3", encrypted: "true" },
     values: ({ clusterName, region }) => ({

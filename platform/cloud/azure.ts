@@ -18,6 +18,7 @@ export const azure: Vendor = {
     chart: "cloud-provider-azure",
     version: "1.36.0",
     namespace: "kube-system",
+    hasNodeWriters: true,
     values: ({ clusterName, kubernetes }) => {
       const imageTag = releaseFor(kubernetes, ["v1.34.9", "v1.35.4", "v1.36.0"]);
       return {
@@ -42,6 +43,7 @@ export const azure: Vendor = {
     repo: "https://raw.githubusercontent.com/kubernetes-sigs/azuredisk-csi-driver/master/charts",
     chart: "azuredisk-csi-driver",
     version: "1.34.5",
+    hasNodeWriters: true,
     driver: "disk.csi.azure.com",
     parameters: { skuName: "StandardSSD_LRS" },
     values: ({ podAnnotations }) => ({

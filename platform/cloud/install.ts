@@ -3,6 +3,7 @@ import { HelmChart, RawObject } from "../../constructs/index.ts";
 import type { RenderContext } from "../add-on.ts";
 import type { ImageName } from "../images.ts";
 import { chartProps } from "../upstream-chart.ts";
+import { confineNodePlugins } from "./node-plugins.ts";
 import type { CloudAddOnKey, CloudChartOptions } from "./options.ts";
 import type { CloudTarget } from "./target.ts";
 import { type Installation, settingsSecret, type VendorChart, type VendorImages } from "./vendor.ts";
@@ -38,7 +39,9 @@ export function install(
     allow: vendor.allow ?? [],
   });
   // A chart with invalid properties has no objects, and reports them itself.
-  if (objects.length > 0) vendor.patch?.(objects);
+  if (objects.length === 0) return;
+  vendor.patch?.(objects);
+  if (vendor.hasNodeWriters === true) confineNodePlugins(scope, objects);
 }
 
 /** The options that `install` would ignore, each with the reason. */

@@ -24,6 +24,8 @@ export interface VendorChart {
   readonly values: (install: Installation) => Readonly<Record<string, unknown>>;
   /** Changes what the chart has no value for. @default - nothing */
   readonly patch?: (objects: readonly ApiObject[]) => void;
+  /** Whether its DaemonSets run on the workers with a token that may change Nodes. @default false */
+  readonly hasNodeWriters?: boolean;
   /** Findings that are expected with these values. @default - none */
   readonly allow?: readonly Exception[];
   /** The namespace of its pods, if the chart ignores the release's. @default - the add-on's */

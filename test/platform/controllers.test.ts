@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import type { Chart } from "cdk8s";
 import type { Profile } from "../../clusters/profile.ts";
-import { capacityOf, RawObject } from "../../constructs/index.ts";
+import { capacityOf, type Late, RawObject } from "../../constructs/index.ts";
 import { render } from "../../constructs/testing/index.ts";
 import { at, listAt, type Part, partAt, textAt } from "../../internal/kube/model/manifest-fields.ts";
 import { podTemplateIn } from "../../internal/kube/model/pod-template.ts";
@@ -10,6 +10,7 @@ import { type AddOnPlan, namespaceOf } from "../../platform/add-on.ts";
 import { placeControllers } from "../../platform/controllers.ts";
 import { planAddOns, type PlatformSpec } from "../../platform/plan.ts";
 import { addOns } from "../../platform/registry.ts";
+import { documentedReach, type Reach, renderedReach } from "../support/workers/reach.ts";
 import { smallCluster } from "./cluster.ts";
 
 const role = "node-role.kubernetes.io/control-plane";
@@ -79,6 +80,31 @@ describe("The controllers of add-ons", () => {
       assert.equal(plan.controllerMemoryMiB, requests.reduce((sum, each) => sum + each, 0) / 1000 / 2 ** 20);
     });
   }
+
+  it("leave on the workers only the tokens that SECURITY.md names", async () => {
+    const settings = () => ({ data: {}, digest: "1" as unknown as Late<string> });
+    // The other vendors have charts, which must be downloaded.
+    const cloud = { cloud: "gcp", clusterName: "edge", region: "r", options: {}, settings };
+    const others = [
+      ...planAddOns({ gateway: { implementation: "contour" } }, cluster),
+      ...planAddOns({ loadBalancer: "cloud", storage: "cloud" }, { ...cluster, cloud }),
+    ];
+    const documented = { ...(await documentedReach()), ...(await documentedReach("other add-ons")) };
+    const found: Record<string, Reach> = {};
+
+    for (const plan of [...plans, ...others]) {
+      const { objects } = rendered(plan);
+      // Also without a mounted token, because a kubelet can request one for each of its pods.
+      for (const pod of podsIn(objects).filter((each) => !isOnControlPlane(each))) {
+        const [namespace, name] = [namespaceOf(plan), textAt(pod, "serviceAccountName") || "default"];
+        const reach = renderedReach(objects, namespace, name);
+        if (reach.writes.length + reach.secrets.length > 0) found[`${namespace}/${name}`] = reach;
+      }
+    }
+
+    const names = ["keelson-load-balancer/speaker", "keelson-gateway/traefik", "keelson-gateway/contour"];
+    assert.deepEqual(found, Object.fromEntries(names.map((name) => [name, documented[name]])));
+  });
 
   it("do not include the gateway, or pods that only read", () => {
     const moved = plans.filter((plan) => podsIn(rendered(plan).objects).some(isOnControlPlane));

@@ -2,7 +2,12 @@
 // network, so compare these with the writes of each new Calico minor: `calico-node -startup`, Felix and the CNI plugin.
 import type { Cluster } from "../../../clusters/cluster.ts";
 import { addressAnnotation } from "../../core/api/node-settings.ts";
-import { type AdmissionPolicy, changes, isKubelet, sendersNode } from "./admission-policy.ts";
+import {
+  type AdmissionPolicy,
+  changes,
+  isKubelet,
+  sendersNode,
+} from "../../../internal/kube/model/admission-policy.ts";
 
 const who = "request.userInfo.username == 'system:serviceaccount:kube-system:canal'";
 

@@ -1,6 +1,11 @@
 // Kubernetes' NodeRestriction already keeps a kubelet to its own Node and pods, and away from its taints and its role.
 import { servingAnnotation } from "../../core/api/node-settings.ts";
-import { type AdmissionPolicy, changes, isKubelet, sendersNode } from "./admission-policy.ts";
+import {
+  type AdmissionPolicy,
+  changes,
+  isKubelet,
+  sendersNode,
+} from "../../../internal/kube/model/admission-policy.ts";
 
 export const nodePolicyName = "keelson-kubelet-nodes";
 export const mirrorPolicyName = "keelson-kubelet-mirror-pods";

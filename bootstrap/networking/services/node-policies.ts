@@ -12,7 +12,7 @@ import type { KubeObject } from "../../../internal/kube/model/object.ts";
 import { isRecord } from "../../../internal/validation/is-record.ts";
 import type { Cluster } from "../../../clusters/cluster.ts";
 import type { DeclaredLabels, Operation } from "../../core/host/operation.ts";
-import { admissionObjects } from "./admission-policy.ts";
+import { admissionObjects } from "../../../internal/kube/model/admission-policy.ts";
 import { canalPolicies } from "./canal-policies.ts";
 import { withManagedMetadata } from "./drift.ts";
 import {

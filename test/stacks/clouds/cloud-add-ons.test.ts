@@ -24,6 +24,10 @@ const clouds = {
   azure: () => azure({ ...base, location: "westeurope" }),
 };
 
+const rbac = "rbac.authorization.k8s.io";
+const nodeRule = { apiGroups: [""], resources: ["nodes"], verbs: ["patch"] };
+const secretRule = { apiGroups: [""], resources: ["secrets"], verbs: ["get"] };
+
 /** Has the workloads and the volumes that keelson patches in the vendors' charts. */
 const fixture = {
   "templates/values.yaml": dataTemplate("ConfigMap", "values", "data", "all: {{ toJson .Values | quote }}"),
@@ -34,7 +38,8 @@ const fixture = {
         name,
         hostPath: { path: "/etc" },
       }));
-      const spec = { containers: [{ name: "main", image: "acme/main:1" }], volumes };
+      const serviceAccountName = kind.toLowerCase();
+      const spec = { serviceAccountName, containers: [{ name: "main", image: "acme/main:1" }], volumes };
       const workload = { selector: { matchLabels: labels }, template: { metadata: { labels }, spec } };
       return JSON.stringify(
         { apiVersion: "apps/v1", kind, metadata: { name: "{{ .Release.Name }}" }, spec: workload },
@@ -42,6 +47,20 @@ const fixture = {
         1,
       );
     })
+    .join("\n---\n"),
+  "templates/rbac.yaml": ["deployment", "daemonset"]
+    .flatMap((account) => {
+      const name = `{{ .Release.Name }}-${account}`;
+      const common = { apiVersion: `${rbac}/v1`, metadata: { name } };
+      const subjects = [{ kind: "ServiceAccount", name: account, namespace: "{{ .Release.Namespace }}" }];
+      const roleRef = { apiGroup: rbac, kind: "ClusterRole", name };
+      return [
+        { apiVersion: "v1", kind: "ServiceAccount", metadata: { name: account } },
+        { ...common, kind: "ClusterRole", rules: [secretRule, nodeRule] },
+        { ...common, kind: "ClusterRoleBinding", roleRef, subjects },
+      ];
+    })
+    .map((object) => JSON.stringify(object, undefined, 1))
     .join("\n---\n"),
 };
 
@@ -239,6 +258,30 @@ describe('add-ons that are set to "cloud" [needs helm]', () => {
       volumes: [{ name: "etc-kubernetes", secret }],
     });
   });
+
+  for (const [cloud, addOns] of [
+    ["aws", ["storage"]],
+    ["azure", ["load-balancer", "storage"]],
+  ] as const) {
+    it(`keeps the node plugins for ${cloud} to their own Node, and away from Secrets`, async () => {
+      await deploy(clouds[cloud]);
+
+      const ofKind = (wanted: string) => manifests().filter(({ kind }) => kind === wanted);
+      const rulesOf = (account: string): readonly unknown[] =>
+        ofKind("ClusterRole")
+          .filter((role) => String(valueAt(role, "metadata.name")).endsWith(`-${account}`))
+          .map((role) => role["rules"]);
+      assert.deepEqual(
+        ofKind("ValidatingAdmissionPolicy")
+          .map((policy) => /system:serviceaccount:[\w:-]+/.exec(JSON.stringify(policy))?.[0])
+          .sort(),
+        addOns.map((addOn) => `system:serviceaccount:keelson-${addOn}:daemonset`),
+      );
+      assert.equal(ofKind("ValidatingAdmissionPolicyBinding").length, addOns.length);
+      assert.deepEqual(rulesOf("daemonset").at(-1), [nodeRule]);
+      assert.deepEqual(rulesOf("deployment").at(-1), [secretRule, nodeRule]);
+    });
+  }
 
   it("refuses Azure's controller for a schedulable control plane, to which it sends no traffic", () => {
     const platform = { loadBalancer: "cloud", storage: "cloud", cloud: charts } as const;

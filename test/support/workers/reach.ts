@@ -20,14 +20,20 @@ interface Rule {
 
 const reviews = "/apis/authorization.k8s.io/v1";
 const readVerbs = ["get", "list", "watch"];
+/** Kubernetes' roles for an aggregated API. They only ask for reviews and read a ConfigMap. */
+const delegatedRoles = ["system:auth-delegator", "extension-apiserver-authentication-reader"];
 /** Reading these opens a connection into a pod or a node. */
 const connects = /\/(exec|attach|portforward|proxy)$|\*/;
 
-/** The rows of "The credentials on a worker" in SECURITY.md, by their first column. */
-export async function documentedReach(): Promise<Readonly<Record<string, Reach>>> {
+/** The rows of a table of "The credentials on a worker" in SECURITY.md, by their first column. */
+export async function documentedReach(
+  table: "new project" | "other add-ons" = "new project",
+): Promise<Readonly<Record<string, Reach>>> {
   const text = await readFile(new URL("../../../SECURITY.md", import.meta.url), "utf8");
   const [section = ""] = /(?<=### The credentials on a worker\n)[^]*?(?=\n#)/.exec(text) ?? [];
-  const rows = section.split("\n").filter((line) => line.startsWith("| `"));
+  const tables = section.split("\n\n").filter((block) => block.startsWith("|"));
+  const lines = tables[table === "new project" ? 0 : 1]?.split("\n") ?? [];
+  const rows = lines.filter((line) => line.startsWith("| `"));
   const wordsIn = (cell = ""): string[] => [...cell.matchAll(/`(.+?)`/g)].map(([, word]) => word!).sort();
   return Object.fromEntries(
     rows.map((row) => {
@@ -57,11 +63,30 @@ export async function reachOf(admin: KubeClient, client: KubeClient, otherNode: 
   }
   // The Node authorizer cannot list its rules.
   if (!isComplete) for (const resource of await probeWrites(admin, client, otherNode)) writes.add(resource);
-  // Reviews are questions that the API does not store.
-  return {
-    writes: [...writes].filter((each) => !each.endsWith("reviews")).sort(),
-    secrets: [...secrets].sort(),
-  };
+  return reachFrom(writes, secrets);
+}
+
+/** The same from rendered objects, which must define every role that they bind to the ServiceAccount. */
+export function renderedReach(objects: readonly object[], namespace: string, name: string): Reach {
+  const [writes, secrets] = [new Set<string>(), new Set<string>()];
+  const isAccount = (subject: Part): boolean =>
+    subject["name"] === name && subject["namespace"] === namespace;
+  for (const binding of objects.filter((each) => listAt(each, "subjects").some(isAccount))) {
+    const role = objects.find(
+      (each) =>
+        at(each, "kind") === at(binding, "roleRef", "kind") &&
+        at(each, "metadata", "name") === at(binding, "roleRef", "name"),
+    );
+    assert.ok(
+      role !== undefined || delegatedRoles.includes(textAt(binding, "roleRef", "name")),
+      JSON.stringify(binding),
+    );
+    for (const rule of (at(role, "rules") ?? []) as readonly Rule[]) {
+      for (const resource of writtenBy(rule)) writes.add(resource);
+      if (readsSecrets(rule)) secrets.add(textAt(binding, "metadata", "namespace") || "*");
+    }
+  }
+  return reachFrom(writes, secrets);
 }
 
 /** The Secrets, as `namespace/name`, that a kubelet may read although none of its pods refers to them. */
@@ -81,6 +106,14 @@ export async function foreignSecrets(
       found.push(`${namespace!}/${name!}`);
   }
   return found;
+}
+
+/** Reviews are questions that the API does not store. */
+function reachFrom(writes: ReadonlySet<string>, secrets: ReadonlySet<string>): Reach {
+  return {
+    writes: [...writes].filter((each) => !each.endsWith("reviews")).sort(),
+    secrets: secrets.has("*") ? ["*"] : [...secrets].sort(),
+  };
 }
 
 function writtenBy({ verbs, apiGroups = [], resources = [] }: Rule): readonly string[] {

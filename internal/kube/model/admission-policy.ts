@@ -1,4 +1,4 @@
-import type { KubeObject } from "../../../internal/kube/model/object.ts";
+import type { KubeObject } from "./object.ts";
 
 /** A write that a policy refuses. */
 export interface ForbiddenWrite {
