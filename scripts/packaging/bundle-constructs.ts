@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { dirname, join, relative, resolve } from "node:path";
 import { pathToFileURL } from "node:url";
-import { build, type Plugin } from "esbuild";
+import { build, type BuildOptions, type Plugin, transform } from "esbuild";
 import { shellFile } from "../../internal/shell/shell-file.ts";
 import { builtPath, type Bundle, bundledPackages, nodeCheck, peerPackages } from "./bundle.ts";
 import { constructEntryPoints } from "./construct-entry-points.ts";
@@ -10,52 +10,94 @@ import { constructEntryPoints } from "./construct-entry-points.ts";
 /** The ES module build of `yaml`. Unlike its build for Node, it can be tree-shaken and does not call `require`. */
 const yamlModules = join(createRequire(import.meta.url).resolve("yaml/package.json"), "../browser/index.js");
 
+/** The file with the code of all entry points. */
+const sharedFile = "constructs.js";
+
+type Format = "esm" | "cjs";
+
 /**
- * Bundles the constructs into one file per entry point, because opening a hundred files would take most of an import's time.
+ * Bundles the constructs into one file, because opening a hundred files would take most of an import's time. The entry
+ * points only re-export from it: with a bundle each, they would not share the state of the modules that they have in common.
  *
  * @param from the folder of their sources
  */
-export async function bundleCode(from: string, format: "esm" | "cjs"): Promise<Bundle> {
-  const shared = format === "cjs" ? ["../internal/errors"] : [];
-  const bundles = await Promise.all(
-    [...constructEntryPoints, ...shared].map((name) => bundle(from, `${name}.ts`, format)),
-  );
+export async function bundleCode(from: string, format: Format): Promise<Bundle> {
+  const entries = await readExports(from);
+  const everything = entries.map(({ name, exports }) => {
+    const names = exports.map(({ own, shared }) => `${own} as ${shared}`);
+    return `export { ${names.join(", ")} } from "./${name}.ts";`;
+  });
+  const errors = join(from, "../internal/errors.ts");
+  const bundles = await Promise.all([
+    bundle(sharedFile, format, {
+      stdin: { contents: everything.join("\n"), resolveDir: from },
+      plugins: [keepErrors(from, errors), inlineShellFiles()],
+    }),
+    ...(format === "cjs" ? [bundle("../internal/errors.js", format, { entryPoints: [errors] })] : []),
+  ]);
+  const entryFiles = await Promise.all(entries.map((entry) => entryFile(entry, format)));
   return {
-    files: new Map(bundles.flatMap(({ files }) => [...files])),
+    files: new Map([...bundles.flatMap(({ files }) => [...files]), ...entryFiles]),
     packages: bundles.flatMap(({ packages }) => packages),
   };
 }
 
-async function bundle(from: string, entry: string, format: "esm" | "cjs"): Promise<Bundle> {
-  const { outputFiles, metafile } = await build({
-    entryPoints: [join(from, entry)],
-    write: false,
-    metafile: true,
-    bundle: true,
+interface Entry {
+  readonly name: string;
+  /** The name of each value in the entry point, and in the shared file, where it must be unique. */
+  readonly exports: readonly { readonly own: string; readonly shared: string }[];
+}
+
+const common = {
+  write: false,
+  metafile: true,
+  bundle: true,
+  platform: "node",
+  target: "node22",
+  logLevel: "warning",
+} as const satisfies BuildOptions;
+
+function readExports(from: string): Promise<readonly Entry[]> {
+  return Promise.all(
+    constructEntryPoints.map(async (name, index) => {
+      const entryPoints = [join(from, `${name}.ts`)];
+      const { metafile } = await build({ ...common, entryPoints, format: "esm", packages: "external" });
+      const names = Object.values(metafile.outputs).flatMap((output) => output.exports);
+      return { name, exports: names.map((own) => ({ own, shared: `${own}$${String(index)}` })) };
+    }),
+  );
+}
+
+async function entryFile({ name, exports }: Entry, format: Format): Promise<readonly [string, string]> {
+  const names = exports.map(({ own, shared }) => `${shared} as ${own}`);
+  const source = `export { ${names.join(", ")} } from "./${relative(dirname(name), sharedFile)}";`;
+  const { code } = await transform(exports.length === 0 ? "export {};" : source, {
     format,
     platform: "node",
-    target: "node22",
+  });
+  return [`${name}.js`, code];
+}
+
+async function bundle(file: string, format: Format, options: BuildOptions): Promise<Bundle> {
+  const { outputFiles, metafile } = await build({
+    ...options,
+    ...common,
+    format,
     external: [...peerPackages],
     alias: { yaml: yamlModules },
     inject: [nodeCheck],
-    plugins: [keepShared(from, join(from, entry)), inlineShellFiles()],
-    logLevel: "warning",
   });
-  return {
-    files: new Map([[builtPath(entry), outputFiles[0]?.text ?? ""]]),
-    packages: bundledPackages(metafile),
-  };
+  return { files: new Map([[file, outputFiles[0]?.text ?? ""]]), packages: bundledPackages(metafile) };
 }
 
-/** Keeps modules external that must exist only once in a process: the error classes, and the constructs' index. */
-function keepShared(from: string, entry: string): Plugin {
-  const shared = [join(from, "../internal/errors.ts"), join(from, "index.ts")];
+/** Keeps the error classes external, because the library has them too, and they must exist only once in a process. */
+function keepErrors(from: string, errors: string): Plugin {
   return {
-    name: "keep-shared",
+    name: "keep-errors",
     setup(builder) {
       builder.onResolve({ filter: /^\.\.?\// }, ({ path, resolveDir }) =>
-        shared.includes(resolve(resolveDir, path))
-          ? { path: builtPath(relative(dirname(entry), resolve(resolveDir, path))), external: true }
+        resolve(resolveDir, path) === errors
+          ? { path: builtPath(relative(from, errors)), external: true }
           : undefined,
       );
     },

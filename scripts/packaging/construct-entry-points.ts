@@ -16,7 +16,7 @@ const internal = [
   "core/finding",
 ];
 
-/** The modules of `constructs/` that ship as files of their own. All others are bundled into them. */
+/** The modules of `constructs/` that have a file of their own in the package. */
 export const constructEntryPoints: readonly string[] = [
   ...exportedEntryPoints.flatMap((name) => /^constructs\/(.+)/.exec(name)?.[1] ?? []),
   ...internal,

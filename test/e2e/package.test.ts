@@ -130,6 +130,18 @@ describe("The npm package", function () {
       assert.match(output, /kubernetes:apps\/v1:Deployment lab\/blog\/Deployment\/blog\/web create/);
     });
 
+    it("renders add-ons as the sources do, with their patches and their placement", async () => {
+      await writeFile(join(home, "add-ons.js"), rendersAddOns);
+      const render = async (cwd: string, ...args: readonly string[]): Promise<unknown> =>
+        JSON.parse((await run(process.execPath, args, { cwd, maxBuffer: 64 * 1024 * 1024 })).stdout);
+
+      const packed = await render(home, "add-ons.js");
+
+      assert.deepEqual(packed, await render(root, "--conditions=keelson-source", "--eval", rendersAddOns));
+      for (const field of ['"patched":"yes"', '"node-role.kubernetes.io/control-plane":""'])
+        assert.ok(JSON.stringify(packed).includes(field), field);
+    });
+
     describe("without @pulumi/kubernetes", () => {
       const [installed, aside] = ["node_modules/@pulumi/kubernetes", "aside"];
       before(() => rename(join(home, installed), join(home, aside)));
@@ -269,6 +281,19 @@ describe("The npm package", function () {
     return await library.project(name, { "package.json": description }, ["cdk8s", "constructs", ...more]);
   }
 });
+
+/** The library changes these objects through other files of the constructs than their index. */
+const rendersAddOns = `
+import { LocalCluster } from "keelson/stacks";
+import { mockStack } from "keelson/stacks/testing";
+const patch = { Deployment: { metadata: { labels: { patched: "yes" } } } };
+const addOns = { loadBalancer: { patch }, gateway: { patch }, certificates: { patch }, storage: { patch } };
+const platform = { ...addOns, controllers: "controlPlane" };
+const config = { "keelson:defaults": "recommended" };
+const stack = await mockStack(() => void new LocalCluster("lab", { platform }), { config });
+const sets = stack.resources.filter(({ type }) => type === "keelson:index:AppliedSet");
+console.log(JSON.stringify(sets.map(({ name }) => stack.objects(...name.split("/")))));
+`;
 
 const passesSecret = `
 import { WebService } from "keelson/constructs";
