@@ -1,7 +1,8 @@
 import { KeelsonError } from "../../internal/errors.ts";
 import { KubeApi } from "../../internal/kube/api.ts";
 import { keyOf } from "../../internal/kube/model/object-id.ts";
-import type { KubeObject } from "../../internal/kube/model/object.ts";
+import { type KubeObject, nameOf } from "../../internal/kube/model/object.ts";
+import { lastWarning } from "../../internal/kube/unready-pods.ts";
 import type { Session } from "../api/session.ts";
 import { isHook } from "../hooks.ts";
 import type { Inventory } from "../inventory/apply-set.ts";
@@ -77,6 +78,18 @@ export class PodWatch {
   /** Examines the pods when a wait has failed. A crash is shown again if its log has changed. */
   conclude(failed: readonly KubeObject[] = this.#release?.objects ?? []): Promise<PodReport> {
     return this.#examine(this.#session, failed, { isLast: true });
+  }
+
+  /** The last warning about each object. It explains a controller that is stuck although no pod fails. */
+  async warningsAbout(objects: readonly KubeObject[]): Promise<readonly string[]> {
+    const { api, mask } = this.#session;
+    const lines = objects.slice(0, mostWorkloads).map(async (object) => {
+      const { name, namespace } = object.metadata;
+      const fields = { "involvedObject.kind": object.kind, "involvedObject.name": name };
+      const warning = await lastWarning(api, fields, namespace).catch(ifUnreadable(undefined));
+      return warning === undefined ? [] : [`The last warning about ${nameOf(object)}: ${mask(warning)}`];
+    });
+    return (await Promise.all(lines)).flat();
   }
 
   async #examine(

@@ -67,7 +67,7 @@ export async function poll(
     },
   }).catch(async (error: unknown) => {
     if (outage.error === undefined || session.signal?.aborted === true)
-      throw await explained(error, pods, report);
+      throw await explained(error, pods, report, objectsOf(reasons));
   });
   if (outage.error !== undefined) throw outage.error;
 }
@@ -97,15 +97,25 @@ function crashError({ cluster }: Session, { advice }: PodWatch): KeelsonError {
   );
 }
 
-/** A timeout already has the causes, from its last diagnosis. */
-async function explained(error: unknown, pods: PodWatch, last: PodReport): Promise<unknown> {
+/** A timeout already has the causes that pods show, from its last diagnosis. */
+async function explained(
+  error: unknown,
+  pods: PodWatch,
+  last: PodReport,
+  awaited: readonly KubeObject[],
+): Promise<unknown> {
   if (!KeelsonError.is(error)) return error;
   const { code, message, fix } = error;
   if (code === "KEELSON_TIMEOUT" && last.hasCrashes) {
     await pods.conclude();
     return new KeelsonError(code, message, { fix: pods.advice, cause: error });
   }
-  const causes = code === "KEELSON_RELEASE_FAILED" ? [...(await pods.conclude()).causes.values()] : [];
+  const unexplained =
+    code === "KEELSON_TIMEOUT" ? awaited.filter((each) => !last.causes.has(keyOf(each))) : [];
+  const causes =
+    code === "KEELSON_RELEASE_FAILED"
+      ? [...(await pods.conclude()).causes.values()]
+      : await pods.warningsAbout(unexplained);
   return causes.length === 0
     ? error
     : new KeelsonError(code, [message, ...causes].join("\n"), { fix, cause: error });

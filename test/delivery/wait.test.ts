@@ -109,6 +109,17 @@ describe("A release that waits", () => {
     assert.ok(cluster.live(old));
   });
 
+  it("quotes the last warning about an object whose pods show no cause", async () => {
+    const involvedObject = { kind: "Deployment", name: "web" };
+    const event = { type: "Warning", message: "a policy refuses its route", involvedObject };
+    cluster.add({ apiVersion: "v1", kind: "Event", metadata: { name: "a", namespace: "shop" }, ...event });
+
+    await assert.rejects(cluster.apply([web("slow")], wait), {
+      ...timeout,
+      message: /\nThe last warning about Deployment shop\/web: a policy refuses its route/u,
+    });
+  });
+
   describe("after a release has timed out", () => {
     beforeEach(async () => {
       await assert.rejects(cluster.apply([web("slow")], wait), timeout);
