@@ -244,6 +244,11 @@ function podsAt(path: string): AppKind {
         expression: `${items(`${now}.?tolerations`)}.all(t, !(t.?key.orValue('') in ${controlPlaneKeys}) || !(t.?effect.orValue('') in ['', 'NoSchedule']) || (oldObject != null && t in ${items(`${before}.?tolerations`)}))`,
         message: "a pod must not tolerate the taint of the control plane, or all taints",
       },
+      {
+        expression: `!${now}.?priorityClassName.orValue('').startsWith('system-') || (oldObject != null && ${now}.?priorityClassName == ${before}.?priorityClassName)`,
+        message:
+          "a pod must not have a system's priority, with which it would preempt the pods of other teams",
+      },
     ],
   };
 }

@@ -290,6 +290,9 @@ spec:
     - expression: "!(variables.resource in [\"/pods\"]) || (object.spec.?tolerations.orValue([]).all(t, !(t.?key.orValue('') in ['', 'node-role.kubernetes.io/control-plane', 'node-role.kubernetes.io/master']) || !(t.?effect.orValue('') in ['', 'NoSchedule']) || (oldObject != null && t in oldObject.spec.?tolerations.orValue([]))))"
       message: a pod must not tolerate the taint of the control plane, or all taints
       reason: Forbidden
+    - expression: "!(variables.resource in [\"/pods\"]) || (!object.spec.?priorityClassName.orValue('').startsWith('system-') || (oldObject != null && object.spec.?priorityClassName == oldObject.spec.?priorityClassName))"
+      message: a pod must not have a system's priority, with which it would preempt the pods of other teams
+      reason: Forbidden
     - expression: "!(variables.resource in [\"/persistentvolumeclaims\"]) || (!variables.annotations[?'volume.kubernetes.io/selected-node'].hasValue() || (oldObject != null && variables.annotations[?'volume.kubernetes.io/selected-node'] == oldObject.metadata.?annotations[?'volume.kubernetes.io/selected-node']) || authorizer.group('').resource('pods').subresource('binding').namespace(request.namespace).check('create').allowed())"
       message: only the scheduler selects the node of a PersistentVolumeClaim
       reason: Forbidden
@@ -311,11 +314,17 @@ spec:
     - expression: "!(variables.resource in [\"apps/deployments\",\"apps/statefulsets\",\"apps/daemonsets\",\"batch/jobs\"]) || (object.spec.template.spec.?tolerations.orValue([]).all(t, !(t.?key.orValue('') in ['', 'node-role.kubernetes.io/control-plane', 'node-role.kubernetes.io/master']) || !(t.?effect.orValue('') in ['', 'NoSchedule']) || (oldObject != null && t in oldObject.spec.template.spec.?tolerations.orValue([]))))"
       message: a pod must not tolerate the taint of the control plane, or all taints
       reason: Forbidden
+    - expression: "!(variables.resource in [\"apps/deployments\",\"apps/statefulsets\",\"apps/daemonsets\",\"batch/jobs\"]) || (!object.spec.template.spec.?priorityClassName.orValue('').startsWith('system-') || (oldObject != null && object.spec.template.spec.?priorityClassName == oldObject.spec.template.spec.?priorityClassName))"
+      message: a pod must not have a system's priority, with which it would preempt the pods of other teams
+      reason: Forbidden
     - expression: '!(variables.resource in ["batch/cronjobs"]) || (!object.spec.jobTemplate.spec.template.spec.?nodeName.hasValue() || (oldObject != null && object.spec.jobTemplate.spec.template.spec.?nodeName == oldObject.spec.jobTemplate.spec.template.spec.?nodeName))'
       message: a pod must not set nodeName, which bypasses taints. Use a node selector
       reason: Forbidden
     - expression: "!(variables.resource in [\"batch/cronjobs\"]) || (object.spec.jobTemplate.spec.template.spec.?tolerations.orValue([]).all(t, !(t.?key.orValue('') in ['', 'node-role.kubernetes.io/control-plane', 'node-role.kubernetes.io/master']) || !(t.?effect.orValue('') in ['', 'NoSchedule']) || (oldObject != null && t in oldObject.spec.jobTemplate.spec.template.spec.?tolerations.orValue([]))))"
       message: a pod must not tolerate the taint of the control plane, or all taints
+      reason: Forbidden
+    - expression: "!(variables.resource in [\"batch/cronjobs\"]) || (!object.spec.jobTemplate.spec.template.spec.?priorityClassName.orValue('').startsWith('system-') || (oldObject != null && object.spec.jobTemplate.spec.template.spec.?priorityClassName == oldObject.spec.jobTemplate.spec.template.spec.?priorityClassName))"
+      message: a pod must not have a system's priority, with which it would preempt the pods of other teams
       reason: Forbidden
     - expression: "!(variables.resource in [\"networking.k8s.io/ingresses\"]) || (object.spec.?rules.orValue([]).all(r, r.?http.?paths.orValue([]).all(p, !p.?path.orValue('').contains('`'))))"
       message: a path or another match must not contain a backtick

@@ -153,6 +153,7 @@ describeLong("A Tenant with hosts, on a real API server", function () {
       for (const api of [team, cluster.api]) {
         await admits(tolerating({ effect: "NoExecute" }), api);
         await refuses(ownerOf({ nodeName: "cp1" }), /nodeName/, api);
+        await refuses(ownerOf({ priorityClassName: "system-node-critical" }), /would preempt/, api);
         for (const toleration of [
           {},
           { effect: "NoSchedule" },
