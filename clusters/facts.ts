@@ -294,6 +294,8 @@ export interface OwnerToken {
   readonly role: "controlPlane" | "worker";
   /** The Kubernetes version that the host was installed with. */
   readonly kubernetes: string;
+  /** The `generation` for which a control plane host was set up. Missing if the program has not set that one. */
+  readonly generation?: string;
   /** The Pulumi project and stack that created the cluster. Missing if they are unknown. */
   readonly project?: string;
   readonly stack?: string;

@@ -8,6 +8,7 @@ import { printable } from "../../internal/printable.ts";
 import type { Runner } from "../../internal/ssh/runner.ts";
 import { sudoOn } from "./command-line.ts";
 import type { Finding } from "./finding.ts";
+import { repairAdvice } from "./repair.ts";
 
 /**
  * Reports failing control-plane components with their restart counts and last log lines. Works without the API server.
@@ -31,7 +32,7 @@ function problemOf(host: ReachableHost, state: ComponentState): Finding | undefi
     code: "KEELSON_NODE_NOT_READY",
     where: host.name,
     message: `${name} ${failure} (${count}). ${log}`,
-    fix: "Fix the cause that the log shows, then run `pulumi up`",
+    fix: `Fix the cause that the log shows, then run \`pulumi up\`. ${repairAdvice(host)}`,
     run:
       logFile === undefined
         ? ["logs", host.name]

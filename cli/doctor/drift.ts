@@ -98,7 +98,7 @@ async function preview(
         if (access !== undefined || intent.kind !== "node") intents.push(intent);
       },
       onDeferred: ({ host }) => {
-        checks.skip(`the plan of ${host}`, "the host is unreachable, or its disk is full or missing");
+        checks.skip(`the plan of ${host}`, "the host is unreachable, or too unhealthy to be changed");
       },
     });
   } catch (error) {

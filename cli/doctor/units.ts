@@ -4,6 +4,7 @@ import type { Runner } from "../../internal/ssh/runner.ts";
 import { shorten } from "../../internal/validation/shorten.ts";
 import type { Checks } from "./checks.ts";
 import type { Finding } from "./finding.ts";
+import { repairAdvice } from "./repair.ts";
 
 /**
  * Reports keelson's services that fail on a host, each with its own error. The plan reports one that is only stopped.
@@ -11,20 +12,26 @@ import type { Finding } from "./finding.ts";
  */
 export async function checkUnits(
   checks: Checks,
-  { name: where, nodeName }: ReachableHost,
+  host: ReachableHost,
   runner: Runner,
 ): Promise<readonly Finding[]> {
+  const { name: where, nodeName } = host;
   const units = await readUnitJournals(runner, checks.signal);
   for (const { name, state, lines } of units)
     checks.keep(`hosts/${where}/${name}.log`, [`# ${state}`, ...lines].join("\n"));
   const failing = units.filter(({ state }) => state === "failed" || state === "crash-looping");
   const [first] = failing;
-  if (first === undefined) checks.remark({ about: `node ${nodeName}`, evidence: units.flatMap(hintOf) });
+  if (first === undefined)
+    checks.remark({
+      about: `node ${nodeName}`,
+      evidence: units.flatMap(hintOf),
+      caution: repairAdvice(host),
+    });
   return failing.map((unit) => ({
     code: "KEELSON_NODE_NOT_READY",
     where,
     message: `${unit.name} ${failureOf(unit)}: ${shorten(unit.error ?? "its journal shows no error", maxLength)}`,
-    fix: "Fix the cause that the error names, then run `pulumi up --refresh`",
+    fix: `Fix the cause that the error names, then run \`pulumi up --refresh\`. ${repairAdvice(host)}`,
     run: ["logs", where, "--unit", unit.name],
     explains: [`unit ${where}`],
     // The kubelet exits without containerd.

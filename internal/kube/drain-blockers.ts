@@ -29,6 +29,8 @@ export interface DrainPolicy {
 export interface DrainSettings extends DrainPolicy {
   /** Whether the node is uncordoned afterwards, so that pods with local volumes can wait for it. @default false */
   readonly comesBack?: boolean;
+  /** The names of the local volumes whose pods can wait for a node that is reset and joins again. @default [] */
+  readonly keptVolumes?: readonly string[] | undefined;
   /** For a check ahead of a drain: whether budgets only cause a warning, because the run may relax them. @default false */
   readonly defersBudgets?: boolean;
   /** Selects pods that are not evicted. @default - none */
@@ -49,16 +51,17 @@ export interface DrainFacts {
 export async function readDrainFacts(
   client: BorrowedClient,
   node: string,
-  { stays, comesBack, force }: DrainSettings,
+  { stays, comesBack, force, keptVolumes = [] }: DrainSettings,
   signal?: AbortSignal,
 ): Promise<DrainFacts> {
   const pods = (await podsToEvict(client, node, signal)).filter((pod) => stays?.(pod) !== true);
   const api = new KubeApi(client, signal);
   const hasClaims = pods.some((pod) => claimsOf(pod).length > 0);
-  const [budgets, volumes] = await Promise.all([
+  const [budgets, all] = await Promise.all([
     pods.length === 0 ? [] : api.list(PodDisruptionBudget),
     hasClaims ? api.list(PersistentVolume) : [],
   ]);
+  const volumes = all.filter(({ metadata }) => !keptVolumes.includes(metadata.name));
   const pinned = comesBack === true && force !== true ? pinnedPods({ pods, budgets, volumes }) : [];
   return { pods: pods.filter((pod) => !pinned.includes(pod)), pinned, budgets, volumes };
 }

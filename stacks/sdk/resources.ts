@@ -230,6 +230,7 @@ export type ControlPlaneArgs = ArgsOf<
   {
     readonly cluster: ClusterArgs;
     readonly hosts: HostRecordArgs;
+    readonly generations?: Readonly<Record<string, Generation>>;
     readonly ahead?: HostRecordArgs;
     readonly restore?: RestoreArgs;
     readonly on?: HostClusterArgs;

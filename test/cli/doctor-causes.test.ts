@@ -40,6 +40,7 @@ describe("the order of doctor's findings", () => {
         /^containerd.service is crash-looping \(14 restarts\): containerd: cannot start: .* \.\.\. .*read-only file system$/,
       );
       assert.equal(first!.command, `npx keelson logs edge/${name} --unit containerd.service`);
+      assert.match(first!.fix, /If that does not help.*, change the host's `generation`/);
       assert.deepEqual(
         first!.consequences?.map(({ kind }) => kind),
         ["drift", "host", "node"],

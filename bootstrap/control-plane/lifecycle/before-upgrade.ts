@@ -56,7 +56,8 @@ async function requireHealthyEtcd(context: ControlPlaneContext): Promise<void> {
   const declaredHosts = declaredMembers(context);
   const { members = [] } = (await queryMembers(context, declaredHosts)) ?? {};
   const complete = declaredHosts.filter(({ state }) => state === "complete").map(({ address }) => address);
-  requireAllMembers(members, complete, `upgrade cluster "${context.request.cluster.name}"`);
+  const repaired = context.hosts.flatMap(({ host, beforeRepair }) => (beforeRepair ? host.nodeAddress : []));
+  requireAllMembers(members, [...complete, ...repaired], `upgrade cluster "${context.request.cluster.name}"`);
 }
 
 async function warnOfRemovedApis({ operation, request, hosts }: ControlPlaneContext): Promise<void> {

@@ -51,7 +51,7 @@ async function applyMemberSteps(
     await waitForApi(context);
     await checkHostRemovals(
       context,
-      predict(membership).map(({ step }) => step),
+      predictSteps(membership).map(({ step }) => step),
     );
     await updateKubeadmConfig(context);
   }
@@ -81,7 +81,7 @@ export async function previewMembers(
   found: Membership | undefined,
 ): Promise<void> {
   const { operation, hosts } = context;
-  const predicted = predict(found);
+  const predicted = predictSteps(found);
   const steps = predicted.map(({ step }) => step);
   for (const { membership, step } of predicted) reportVotes(context, membership, step);
   for (const each of hosts) await previewHost(context, each, steps);
@@ -126,7 +126,12 @@ interface Prediction {
   readonly membership: Membership;
 }
 
-function predict(found: Membership | undefined): readonly Prediction[] {
+/**
+ * The steps that lead from this membership to the declared one. Pure.
+ *
+ * @throws KeelsonError KEELSON_QUORUM_LOST if one of them is not safe
+ */
+export function predictSteps(found: Membership | undefined): readonly Prediction[] {
   const predicted: Prediction[] = [];
   if (found === undefined) return predicted;
   let membership = found;
@@ -149,7 +154,7 @@ function hostNameOf(step: EtcdStep): string {
 }
 
 /**
- * The membership that a preview starts from: only the first member for a new cluster, and undefined if etcd is down.
+ * The membership that a preview starts from, after the resets of repairs: only the first member for a new cluster, and undefined if etcd is down.
  */
 export async function expectedMembership(context: ControlPlaneContext): Promise<Membership | undefined> {
   const declaredHosts = declaredMembers(context);
@@ -163,9 +168,10 @@ export async function expectedMembership(context: ControlPlaneContext): Promise<
     };
   }
   const list = await queryMembers(context, declaredHosts);
-  return list?.isConfirmed === true
-    ? withDepartingMembers(context, { declaredHosts, members: list.members })
-    : undefined;
+  if (list?.isConfirmed !== true) return undefined;
+  const repaired = context.hosts.flatMap(({ host, beforeRepair }) => (beforeRepair ? host.nodeAddress : []));
+  const members = list.members.filter(({ address }) => !repaired.includes(address));
+  return withDepartingMembers(context, { declaredHosts, members });
 }
 
 async function readMembership(context: ControlPlaneContext): Promise<Membership> {
@@ -177,7 +183,7 @@ async function readMembership(context: ControlPlaneContext): Promise<Membership>
 }
 
 /** Adds the departing members: hosts that were removed from the program, and etcd members that it does not declare. */
-function withDepartingMembers(
+export function withDepartingMembers(
   { request }: ControlPlaneContext,
   { declaredHosts, members }: Omit<Membership, "departingHosts">,
 ): Membership {

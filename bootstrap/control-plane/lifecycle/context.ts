@@ -37,8 +37,10 @@ export interface ControlPlaneHost {
   readonly host: ReachableHost;
   readonly runner: Runner | undefined;
   readonly target: PlanTarget<ControlPlaneHostView>;
-  /** The observed state of the host; undefined if it is unreachable, or skipped because of its disk. */
+  /** The observed state of the host, or the one after the reset of its repair; undefined if it is unreachable or skipped. */
   readonly view: ControlPlaneHostView | undefined;
+  /** The observed state of a host that this run resets for its repair. @default - it is not reset */
+  readonly beforeRepair?: ControlPlaneHostView;
   /** The error that explains a missing `view`. */
   readonly connectionError: unknown;
 }

@@ -19,9 +19,10 @@ export function encryptionFacts(context: ControlPlaneContext): EncryptionFacts {
 }
 
 function allFacts({ hosts, leaving }: ControlPlaneContext): readonly HostFacts[] {
-  return [...hosts.map(({ view }) => view?.facts), ...leaving.map(({ facts }) => facts)].flatMap(
-    (facts) => facts ?? [],
-  );
+  return [
+    ...hosts.map(({ view, beforeRepair = view }) => beforeRepair?.facts),
+    ...leaving.map(({ facts }) => facts),
+  ].flatMap((facts) => facts ?? []);
 }
 
 /** Whether the declared hosts are the whole control plane, and each is known to run its manifest. */

@@ -11,7 +11,9 @@ import { findSnapshot, type FoundSnapshot } from "../backup/find-snapshot.ts";
 import { chooseInitHost } from "./choose-init-host.ts";
 import { requireSameApiPort } from "./fixed-port.ts";
 import { validateHosts } from "./skipped-hosts.ts";
-import { needingAllHosts } from "../../core/host/defer.ts";
+import { awaitsRepair } from "./repair-hosts.ts";
+import { viewAfterReset } from "../../nodes/reset/after-reset.ts";
+import { isUnreachable, needingAllHosts, ofUnhealthyHost } from "../../core/host/defer.ts";
 import { candidatesOf } from "./init-candidates.ts";
 import { chooseRestoreHost } from "./restore.ts";
 import { generationForNewMembers, temporaryEndpoint, lineageOf } from "./lineage.ts";
@@ -62,14 +64,14 @@ export async function inspectControlPlane(
     inspectDeclaredHosts(operation, request, look),
     inspectLeavingHosts(operation, removed, (withTimeout, host) => look(withTimeout, host, cluster)),
   ]);
-  if (seen.every(({ facts }) => facts === undefined)) throw seen[0]?.connectionError;
   const all = [...seen, ...leaving].map(({ facts }) => facts);
   const ownCa = caHashes(identity.ca.certificate);
-  const snapshot = await snapshotToRestore(operation, request, [...seen, ...leaving]);
   // A ready API server may belong to another cluster. The preflight check explains that better than a TLS error would.
   const serving = all
     .filter((facts) => facts !== undefined)
     .filter(({ kubernetes }) => kubernetes.apiReady && ownCa.includes(kubernetes.caSha256 ?? ""));
+  await requireLogins(operation, seen, serving.length > 0 && request.restore === undefined ? api : undefined);
+  const snapshot = await snapshotToRestore(operation, request, [...seen, ...leaving]);
   // During a restore, the data on the hosts is outdated, and so is any API server that serves it.
   const isApiAvailable = serving.length > 0 && snapshot === undefined;
   if (isApiAvailable) requireSameApiPort(cluster, serving);
@@ -116,11 +118,7 @@ function inspectDeclaredHosts(
   { hosts, cluster }: ControlPlaneRequest,
   look: typeof gatherControlPlaneFacts,
 ): Promise<readonly InspectedHost[]> {
-  const options = {
-    what: "read the current state of the control plane hosts",
-    where: nameOf,
-    signal: operation.signal,
-  };
+  const options = { what: reading, where: nameOf, signal: operation.signal };
   return parallel(hosts, options, async (host): Promise<InspectedHost> => {
     try {
       return {
@@ -129,10 +127,30 @@ function inspectDeclaredHosts(
         connectionError: undefined,
       };
     } catch (error) {
-      if (!KeelsonError.is(error) || error.code !== "KEELSON_HOST_UNREACHABLE") throw error;
+      if (!KeelsonError.is(error) || error.code === "KEELSON_ABORTED") throw error;
       return { host, facts: undefined, connectionError: error };
     }
   });
+}
+
+const reading = "read the current state of the control plane hosts";
+
+/**
+ * A host that responds but cannot be read is skipped only if its Node is down too. Otherwise the program may have the
+ * wrong credentials. At least one host must have been read.
+ */
+async function requireLogins(
+  { signal, onDeferred }: Operation,
+  seen: readonly InspectedHost[],
+  api: ClusterApi | undefined,
+): Promise<void> {
+  const failed = seen.filter(({ facts, connectionError }) => !facts && !isUnreachable(connectionError));
+  const options = { what: reading, where: ({ host }: InspectedHost) => host.name, signal };
+  await parallel(failed, options, async ({ host, connectionError }) => {
+    if (onDeferred === undefined || (await api?.node(host.nodeName))?.ready !== false) throw connectionError;
+    ofUnhealthyHost(connectionError);
+  });
+  if (seen.every(({ facts }) => facts === undefined)) throw seen[0]?.connectionError;
 }
 
 async function findInitHost(
@@ -208,6 +226,7 @@ async function toControlPlaneHost(
     cluster,
     clusterId: identity.clusterId,
     owner: operation.owner,
+    hostGeneration: request.generations?.[host.name],
     caCertificate: identity.ca.certificate,
     identity,
     ...coming,
@@ -238,10 +257,23 @@ async function toControlPlaneHost(
     gather: async () => withNode(await inspection.look(operation, host, cluster)),
     gatherNode: ({ facts: seen }) => withNode(seen),
     validate: (view, steps) => {
-      validateTarget(operation, view, steps, { caSha256: ownCa, isRestore: request.restore !== undefined });
+      const isRestore = request.restore !== undefined;
+      const isInspected = request.repairs?.includes(host.name) === true;
+      validateTarget(operation, view, steps, { caSha256: ownCa, isRestore, isInspected });
     },
   };
-  return { host, runner, target, view: facts && (await withNode(facts)), connectionError };
+  const found = { host, runner, target, view: facts && (await withNode(facts)), connectionError };
+  if (found.view === undefined || !awaitsRepair(request, host, found.view.facts)) return found;
+  if (isApiAvailable || (request.restore === undefined && request.allowNewCluster !== true))
+    return {
+      ...found,
+      view: await viewAfterReset(found.view, runner, operation.signal),
+      beforeRepair: found.view,
+    };
+  const message =
+    "is not reset for its new generation, because this run may replace etcd's data on every host";
+  operation.onWarning?.({ host: host.name, message });
+  return found;
 }
 
 function runnerOf({ pool }: Operation, { name, connection }: ReachableHost): Runner | undefined {

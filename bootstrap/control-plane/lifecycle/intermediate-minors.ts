@@ -1,4 +1,5 @@
 import { compareVersions, upgradePath } from "../../../clusters/kubernetes-versions.ts";
+import { KeelsonError } from "../../../internal/errors.ts";
 import { supplyFor } from "../../host-config/artifacts/supply.ts";
 import { preparationPlan, servingPlan } from "../../phases/plan/plan.ts";
 import { runPlan } from "../../phases/plan/run-plan.ts";
@@ -21,12 +22,23 @@ export async function upgradeThroughMinors(context: ControlPlaneContext): Promis
   if (versions.length === 0) return context;
   const unreachable = context.hosts.find(({ view }) => view === undefined);
   if (unreachable) throw unreachable.connectionError;
+  const repaired = context.hosts.find(({ beforeRepair }) => beforeRepair);
+  if (repaired) throw leftBehind(repaired.host.name, versions);
   let passed: string | undefined;
   for (const kubernetes of versions) {
     await upgradeComponents(await inspectForVersion(context, kubernetes, passed));
     passed = kubernetes;
   }
   return inspectForVersion(context, context.request.cluster.kubernetes, passed);
+}
+
+/** The host's API server would run beside others that are two minor versions newer. */
+function leftBehind(host: string, [next = ""]: readonly string[]): KeelsonError {
+  return new KeelsonError(
+    "KEELSON_NOT_SUPPORTED",
+    `Cannot repair "${host}" in a run that upgrades the cluster by more than one minor version`,
+    { fix: `Repair it with kubernetes set to at most ${next}, then upgrade further` },
+  );
 }
 
 function intermediateVersions(context: ControlPlaneContext): readonly string[] {

@@ -10,18 +10,26 @@ import { copyComponentFiles } from "./copy-component-files.ts";
 import { declaredMembers, hostStateOf } from "./context.ts";
 import type { ControlPlaneContext, ControlPlaneHost, ControlPlaneHostView } from "./context.ts";
 import { warnAboutAbsentVolumes } from "../../nodes/absent-volumes.ts";
+import { joinsOf } from "../../nodes/drain/joins.ts";
 import { images } from "../../phases/runtime/images.ts";
 import { initialize } from "../../phases/join/initialize.ts";
 import { nodeSettings } from "../../phases/node/node.ts";
 import { HeadStart } from "./head-start.ts";
 import { redirectWorkers } from "./redirect-workers.ts";
-import { apiRecoveryPlan, controlPlanePlan, preparationPlan, servingPlan } from "../../phases/plan/plan.ts";
+import {
+  apiRecoveryPlan,
+  controlPlanePlan,
+  preparationPlan,
+  servingPlan,
+  servingPlanBeforeRepair,
+} from "../../phases/plan/plan.ts";
 import { updateKubeadmConfig } from "./update-kubeadm-config.ts";
 import { plannedChanges, runPlan } from "../../phases/plan/run-plan.ts";
 import type { PlanTarget, Step } from "../../phases/plan/run-plan.ts";
 import { warnAboutBackups, warnAboutDestinations } from "./backup-warning.ts";
 import { queryMembers } from "./wait-for-quorum.ts";
-import { deferSkippedHosts, hasMajority } from "./skipped-hosts.ts";
+import { checkRepairs, resetForRepair } from "./repair-hosts.ts";
+import { deferSkippedHosts, hasMajority, maySkip, skipFailedHosts } from "./skipped-hosts.ts";
 import { WorkAhead } from "./work-ahead.ts";
 import { deleteLeaderLeases, finishRestore } from "./after-restore.ts";
 
@@ -41,7 +49,7 @@ export async function reconcileControlPlane(context: ControlPlaneContext): Promi
   if (failure && mode === "update" && cannotRegainQuorum(context)) throw failure;
   const run = await startRun(context);
   try {
-    for (const step of controlPlaneSteps) await step[mode]?.(context, run);
+    for (const step of controlPlaneSteps) await step[mode]?.(run.context, run);
   } catch (error) {
     await run.ahead.giveUp();
     throw error;
@@ -56,6 +64,8 @@ function cannotRegainQuorum({ request, initHost, isApiAvailable, hosts }: Contro
 
 /** What the steps share. */
 interface Run {
+  /** Has no view of the hosts whose steps have failed and were deferred. */
+  context: ControlPlaneContext;
   readonly ahead: WorkAhead;
   /** The warnings about removed hosts. */
   readonly left: string[];
@@ -72,23 +82,28 @@ const listedPerHost = undefined;
 
 /** The order protects etcd's quorum. Each step must say how it is previewed. */
 const controlPlaneSteps: readonly Record<"update" | "preview", Action | undefined>[] = [
+  { update: checkRepairs, preview: undefined },
   { update: undefined, preview: warnAboutBackups },
   { update: warnAboutVolumes, preview: warnAboutVolumes },
   { update: repairMembers, preview: listedPerHost },
   { update: prepareRestore, preview: prepareRestore },
   { update: cleanUpInitHost, preview: listedPerHost },
-  { update: prepareNewHosts, preview: listedPerHost },
-  { update: copyComponentFiles, preview: copyComponentFiles },
+  { update: resetForRepair, preview: resetForRepair },
+  { update: forJoiningHosts(prepareNewHosts), preview: listedPerHost },
+  { update: forJoiningHosts(copyComponentFiles), preview: forJoiningHosts(copyComponentFiles) },
   { update: (context) => context.snapshot && deleteLeaderLeases(context), preview: undefined },
   { update: maintainEtcd, preview: maintainEtcd },
   {
-    update: async (context, { left }) => left.push(...(await changeMembers(context))),
-    preview: async (context, { membership }) => previewMembers(context, await membership),
+    update: forJoiningHosts(async (context, { left }) => left.push(...(await changeMembers(context)))),
+    preview: forJoiningHosts(async (context, { membership }) => {
+      const found = await membership;
+      await previewMembers(context, found && { ...found, declaredHosts: declaredMembers(context) });
+    }),
   },
   // Each worker's own preview lists its new endpoint.
   { update: redirectWorkers, preview: undefined },
   { update: recoverApiServers, preview: listedPerHost },
-  { update: (context, { drifted }) => oneByOne(context, drifted, controlPlanePlan), preview: listedPerHost },
+  { update: (_, run) => oneByOne(run, controlPlanePlan), preview: listedPerHost },
   { update: storeConfig, preview: storeConfig },
   { update: (_, { ahead }) => ahead.end(), preview: undefined },
   { update: finishRestore, preview: finishRestore },
@@ -96,7 +111,10 @@ const controlPlaneSteps: readonly Record<"update" | "preview", Action | undefine
 ];
 
 async function startRun(context: ControlPlaneContext): Promise<Run> {
-  const run = { ahead: new WorkAhead(context), left: [], drifted: [] };
+  // The system services do not wait for them either.
+  for (const { host } of context.hosts.filter((each) => maySkip(context, each)))
+    joinsOf(context.operation, context.request.identity.clusterId).defer(host.nodeName);
+  const run = { context, ahead: new WorkAhead(context), left: [], drifted: [] };
   if (context.operation.preview) {
     const membership = expectedMembership(context);
     // The step that awaits it reports a failure.
@@ -104,7 +122,26 @@ async function startRun(context: ControlPlaneContext): Promise<Run> {
     return { ...run, membership };
   }
   const existing = context.hosts.filter(({ view }) => hostStateOf(context, view?.facts) === "complete");
-  return { ...run, drifted: await withoutFormerMembers(context, existing.filter(hasDrifted)) };
+  const drifted = await withoutFormerMembers(context, existing.filter(hasDrifted));
+  // An unhealthy host goes first, because etcd may need it back before another member can restart.
+  const isHealthy = (each: ControlPlaneHost): number => Number(!maySkip(context, each));
+  return { ...run, drifted: drifted.toSorted((left, right) => isHealthy(left) - isHealthy(right)) };
+}
+
+/** A step that joins hosts. If it fails for former members that have lost their place, it is repeated without them. */
+function forJoiningHosts(action: Action): Action {
+  return async (context, run) => {
+    try {
+      await action(context, run);
+    } catch (error) {
+      const isMember = (each: ControlPlaneHost): boolean =>
+        hostStateOf(context, each.view?.facts) === "complete" &&
+        (each.view?.facts.kubernetes.apiReady === true || run.drifted.includes(each));
+      const joining = context.hosts.filter((each) => each.view !== undefined && !isMember(each));
+      run.context = await skipFailedHosts(context, joining, error);
+      await action(run.context, run);
+    }
+  };
 }
 
 /** A restore has `--lost-volumes` instead. */
@@ -116,14 +153,15 @@ async function warnAboutVolumes(context: ControlPlaneContext): Promise<void> {
 }
 
 /** A serving cluster is changed one host at a time to stay available. One that is down needs all its hosts to start. */
-function repairMembers(context: ControlPlaneContext, { drifted }: Run): Promise<unknown> {
-  if (context.isApiAvailable) return oneByOne(context, drifted, servingPlan);
-  return onHosts(context, drifted, ({ target }) => runPlan(context.operation, target, preparationPlan));
+function repairMembers(context: ControlPlaneContext, run: Run): Promise<unknown> {
+  const { isApiAvailable, request } = context;
+  if (isApiAvailable) return oneByOne(run, request.repairs?.length ? servingPlanBeforeRepair : servingPlan);
+  return onHosts(context, run.drifted, ({ target }) => runPlan(context.operation, target, preparationPlan));
 }
 
 /** An etcd member is changed only beside a ready API server, so a run that did not wait here would skip that change. */
-async function recoverApiServers(context: ControlPlaneContext, { drifted }: Run): Promise<void> {
-  if (!context.isApiAvailable) await oneByOne(context, drifted, apiRecoveryPlan);
+async function recoverApiServers(context: ControlPlaneContext, run: Run): Promise<void> {
+  if (!context.isApiAvailable) await oneByOne(run, apiRecoveryPlan);
 }
 
 /** An API that was down is back once its hosts are repaired. */
@@ -207,13 +245,35 @@ async function initCluster(
   ahead.beginServices();
 }
 
-/** Changes hosts one at a time, so that a change that fails on one never reaches the next. */
-async function oneByOne(
-  { operation }: ControlPlaneContext,
-  hosts: readonly ControlPlaneHost[],
+/** Changes the drifted hosts one at a time, so that a change that fails on a healthy one never reaches the next. */
+async function oneByOne(run: Run, steps: readonly Step<ControlPlaneHostView>[]): Promise<void> {
+  for (const host of run.drifted) {
+    const { context } = run;
+    if (!context.hosts.includes(host)) continue;
+    try {
+      await (maySkip(context, host) ? tryPlan : runPlan)(context.operation, host.target, steps);
+    } catch (error) {
+      run.context = await skipFailedHosts(context, [host], error);
+    }
+  }
+}
+
+/** Waits only briefly for an unhealthy host, unless a change may have cured it. */
+function tryPlan(
+  operation: Operation,
+  target: PlanTarget<ControlPlaneHostView>,
   steps: readonly Step<ControlPlaneHostView>[],
-): Promise<void> {
-  for (const { target } of hosts) await runPlan(operation, target, steps);
+): Promise<unknown> {
+  let isChanged = false;
+  const onIntent: Operation["onIntent"] = (intent, phase) => {
+    isChanged ||= intent.kind !== "wait";
+    operation.onIntent(intent, phase);
+  };
+  const gather = async (): Promise<ControlPlaneHostView> => ({
+    ...(await target.gather()),
+    isRetry: !isChanged,
+  });
+  return runPlan({ ...operation, onIntent }, { ...target, gather }, steps);
 }
 
 function onHosts(

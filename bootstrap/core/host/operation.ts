@@ -61,8 +61,8 @@ export interface Operation {
   /** Called with the earliest certificate expiry (ISO 8601) of a control plane host whenever its facts are gathered. */
   readonly onExpiry?: (host: string, ends: string) => void;
   /**
-   * Called for a host that has joined, but is unreachable or has a full or missing disk. The run goes on without it, and
-   * the caller must keep its changes pending. @default - such a host fails the run
+   * Called for a host that has joined, but is unreachable, or was unhealthy and cannot get its changes. The run goes on
+   * without it, and the caller must keep its changes pending. @default - such a host fails the run
    */
   readonly onDeferred?: (warning: HostWarning) => void;
   /** Called with each preflight warning. */
@@ -116,11 +116,11 @@ export type InspectHosts = (
     readonly known: Readonly<Record<string, HostFacts>>;
     /** Gets each host's facts as soon as they are read, even if a check then fails. */
     readonly onFacts?: (host: string, facts: HostFacts) => void;
-    /** The names of hosts that may be unreachable because this run starts or removes them. @default [] */
+    /** The names of further hosts that are skipped if they are unreachable or unhealthy. @default [] */
     readonly maySilent?: readonly string[];
     /**
      * The names of hosts that an earlier run has checked, and that this run at most reconfigures. They are refused only if
-     * the settings do not fit them, and skipped if they are unreachable. @default []
+     * the settings do not fit them, and skipped if they are unreachable or unhealthy. @default []
      */
     readonly reconfigured?: readonly string[];
     /** Whether the run restores a snapshot, which may be of an earlier version than the hosts run. @default false */
@@ -160,6 +160,18 @@ export type ApplyControlPlane = (
     readonly hosts: readonly ReachableHost[];
     /** The hosts to remove from the control plane. They may be unreachable. @default [] */
     readonly removed?: readonly ReachableHost[];
+    /**
+     * The names of the hosts that an earlier run has joined, and whose machines this run does not start. If one is
+     * unhealthy and its steps fail, it is deferred. @default - the hosts that have a complete control plane
+     */
+    readonly established?: readonly string[];
+    /** The names of the hosts to reset and join again. They keep their local volumes and snapshots. @default [] */
+    readonly repairs?: readonly string[];
+    /**
+     * A value for each host, which it records when it is set up. A host of `repairs` that has its value is not reset again.
+     * @default - the records are kept
+     */
+    readonly generations?: Readonly<Record<string, string>>;
     /**
      * True if the cluster existed before, which forbids initializing a host that lacks its data. @default - detected
      * from the hosts

@@ -15,6 +15,8 @@ export interface HostView {
   readonly clusterId: string;
   /** The Pulumi stack of this run. @default - none */
   readonly owner?: StackName | undefined;
+  /** The host's `generation` in the program, or empty if it has none. @default - the recorded one is kept */
+  readonly hostGeneration?: string | undefined;
   readonly caCertificate: string;
   /** For the host's own architecture. */
   readonly bundle: Bundle;

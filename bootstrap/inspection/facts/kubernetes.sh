@@ -67,7 +67,7 @@ preexisting_facts() {
   for file in "$CONTAINERD_CONFIG_PATH" "$CONTAINERD_UNIT_PATH" "$KUBELET_UNIT_PATH" \
     "$CNI_CONFIG_PATH"/*.conf "$CNI_CONFIG_PATH"/*.conflist "$CNI_CONFIG_PATH"/*.json \
     "$CNI_PLUGINS_PATH"/* "$ETCD_DATA_PATH"/*; do
-    case $file in */lost+found | *.keelson-former) ;; *) existing "$file" ;; esac
+    case $file in */lost+found | *.keelson-former | */keelson-former*) ;; *) existing "$file" ;; esac
   done
 }
 

@@ -16,7 +16,8 @@ import { checkAirGap } from "./check-air-gap.ts";
 import { checkHost, checkAcrossHosts, isJoined } from "./check-host.ts";
 import type { PreflightInput } from "./input.ts";
 import { asWarning } from "./validate-target.ts";
-import { hostFaults } from "../../core/host/defer.ts";
+import { isUnreachable } from "../../core/host/defer.ts";
+import { isUnhealthy } from "./host-health.ts";
 import { checkHostGateway } from "./check-host-gateway.ts";
 import { checkPodRange } from "./check-pod-range.ts";
 import { checkOfficialCalico } from "./check-official-calico.ts";
@@ -34,7 +35,7 @@ import { asAdopted } from "../facts/adoption.ts";
  */
 export const inspectHosts: InspectHosts = async (operation, request) => {
   const { cluster, identity, hosts, declared = hosts, known, reconfigured = [], isRestore = false } = request;
-  const maySilent = reconfigured.concat(request.maySilent ?? []);
+  const maySilent = skippableHosts(request);
   const { owner } = operation;
   const { clusterId } = identity;
   const caSha256 = identity.caCertificate === "" ? undefined : caHashes(identity.caCertificate);
@@ -59,6 +60,7 @@ export const inspectHosts: InspectHosts = async (operation, request) => {
     ...sharedNames(declared),
   ];
   const read: Record<string, HostFacts> = {};
+  const checked: Record<string, HostFacts | undefined> = {};
   const controlPlane = hosts.filter(({ role }) => role === "controlPlane");
   for (const [index, host] of hosts.entries()) {
     const facts = outcomes[index] ?? [];
@@ -68,12 +70,14 @@ export const inspectHosts: InspectHosts = async (operation, request) => {
     }
     read[host.name] = asAdopted(facts, clusterId);
     const input = { cluster, clusterId, owner, caSha256, host, facts, isRestore };
+    if (isLeftToItsPlan(input, maySilent)) continue;
+    checked[host.name] = read[host.name];
     problems.push(...hostProblems(input, reconfigured));
     problems.push(...(await checkAirGap(operation, { cluster, host, facts })));
     problems.push(...(await checkOfficialCalico(operation, { cluster, host, facts, controlPlane })));
   }
   const kernels = await Promise.all(
-    hosts.map((host) => checkProxy(operation, cluster, host, read[host.name])),
+    hosts.map((host) => checkProxy(operation, cluster, host, checked[host.name])),
   );
   problems.push(...kernels.flat());
   const all = { ...known, ...existing(hosts, read) };
@@ -91,10 +95,22 @@ export const inspectHosts: InspectHosts = async (operation, request) => {
   return read;
 };
 
+function skippableHosts({
+  reconfigured = [],
+  maySilent = [],
+}: Parameters<InspectHosts>[1]): readonly string[] {
+  return [...reconfigured, ...maySilent];
+}
+
+/** The plan of an unhealthy node refuses or defers its changes, so that it holds up no other host. */
+function isLeftToItsPlan(input: PreflightInput, skippable: readonly string[]): boolean {
+  return skippable.includes(input.host.name) && isUnhealthy(input);
+}
+
 /** A node's own plan knows which steps are due, so it decides about the other checks, and warns of them. */
 function hostProblems(input: PreflightInput, reconfigured: readonly string[]): readonly Problem[] {
-  if (!reconfigured.includes(input.host.name) || !isJoined(input)) return checkHost(input);
-  return checkHost(input, "configuration").filter(({ code }) => !hostFaults.has(code));
+  const isNode = reconfigured.includes(input.host.name) && isJoined(input);
+  return checkHost(input, isNode ? "configuration" : "installation");
 }
 
 /** Clones and clock skew refuse only a host that the run installs. */
@@ -164,10 +180,6 @@ function existing(
 ): Record<string, HostFacts> {
   const real = new Set(hosts.filter(({ connection }) => connection).map(({ name }) => name));
   return Object.fromEntries(Object.entries(read).filter(([name]) => real.has(name)));
-}
-
-function isUnreachable(error: unknown): boolean {
-  return KeelsonError.is(error) && error.code === "KEELSON_HOST_UNREACHABLE";
 }
 
 /** A host that cannot be read is one problem among others. Aborts and bugs are rethrown. */

@@ -1,4 +1,5 @@
 import { errorCodes, type Problem, ProblemsError } from "../../../internal/errors.ts";
+import { ofUnhealthyHost } from "../../core/host/defer.ts";
 import type { HostWarning, Operation } from "../../core/host/operation.ts";
 import type { HostView, Phase } from "../../core/host/view.ts";
 import { binaries, binariesFromImages } from "../../phases/runtime/binaries.ts";
@@ -6,6 +7,7 @@ import { imageArchives, images } from "../../phases/runtime/images.ts";
 import { packages } from "../../phases/os/packages.ts";
 import { kubeletVersion } from "../../nodes/upgrade/kubelet-version.ts";
 import { checkHost, type HostWork, isJoined } from "./check-host.ts";
+import { isUnhealthy } from "./host-health.ts";
 import type { PreflightInput } from "./input.ts";
 
 /**
@@ -26,7 +28,10 @@ export function validateTarget<View extends HostView>(
   // Steps can be planned only for a host that is ours.
   const isNode = isJoined(input) && checkHost(input, "nothing").length === 0 && options.isRestore !== true;
   const refused = isNode ? checkHost(input, workOf(steps.flat(), view)) : all;
-  if (refused.length > 0) throw new ProblemsError(`configure host ${view.host.name}`, refused);
+  if (refused.length > 0) {
+    const error = new ProblemsError(`configure host ${view.host.name}`, refused);
+    throw isUnhealthy(view) ? ofUnhealthyHost(error) : error;
+  }
   for (const problem of all) onWarning?.(asWarning(problem));
 }
 

@@ -14,12 +14,15 @@ import type {
   PendingWork,
   ReachableHost,
 } from "../../core/host/operation.ts";
+import { joinsOf } from "../../nodes/drain/joins.ts";
 import { listPending } from "../../phases/plan/pending.ts";
 import { withProxyMode } from "../proxy-mode/cluster-mode.ts";
 import { isSystemObject, withManagedMetadata } from "./drift.ts";
 import {
   hasReachableNode,
+  type IsLeftOut,
   lostNodes,
+  lostOrDeferred,
   unreadyWorkloads,
   diagnoseWorkloads,
   restartCrashed,
@@ -59,7 +62,8 @@ export const applyClusterServices: ApplyClusterServices = async (operation, requ
     await reconcileNodePolicies(operation, client, request);
     await removeTokenApproval(operation, client, request);
     const active = await withActiveEndpoint(client, cluster, operation.signal);
-    await reconcileClusterServices(operation, client, active, access.controlPlane);
+    const isLeftOut = lostOrDeferred(joinsOf(operation, request.clusterId ?? ""));
+    await reconcileClusterServices(operation, client, active, access.controlPlane, isLeftOut);
   } finally {
     client.close();
   }
@@ -71,6 +75,7 @@ export async function reconcileClusterServices(
   client: KubeClient,
   cluster: Cluster,
   hosts: readonly ReachableHost[] = [],
+  isLeftOut?: IsLeftOut,
 ): Promise<void> {
   const services = await servicesOf(operation, await withProxyMode(operation, client, { cluster, hosts }));
   // The workers of a hosted cluster join, or are repaired, only after this.
@@ -81,7 +86,7 @@ export async function reconcileClusterServices(
     operation.onIntent({ host: cluster.name, what: intent, ...(removed.length === 0 && { kind: "wait" }) });
   if (operation.preview || plans.length === 0) return;
   await checkImageOverrides(operation, client, { cluster, changed: plans.flatMap(({ changed }) => changed) });
-  await applyAndWait(operation, client, { plans, name: cluster.name });
+  await applyAndWait(operation, client, { plans, name: cluster.name }, isLeftOut);
   await deleteObsolete(operation, client, { plans, name: cluster.name });
 }
 
@@ -183,7 +188,12 @@ interface Work {
 }
 
 /** Applies everything before waiting, so that the services start in parallel. */
-async function applyAndWait(operation: Operation, client: KubeClient, { plans, name }: Work): Promise<void> {
+async function applyAndWait(
+  operation: Operation,
+  client: KubeClient,
+  { plans, name }: Work,
+  isLeftOut?: IsLeftOut,
+): Promise<void> {
   const { signal, log } = operation;
   await applyAll(operation, client, { plans, name });
   await restartCrashed(client, signal);
@@ -198,9 +208,12 @@ async function applyAndWait(operation: Operation, client: KubeClient, { plans, n
     longestPauseMs: 500,
     signal,
     probe: async () => {
-      const unready = await unreadyWorkloads(client, gates, signal);
+      const unready = await unreadyWorkloads(client, gates, signal, isLeftOut);
       // In every round, because Kubernetes takes almost a minute to notice that a node is gone.
-      await budget.makeRoom(current.filter((object) => unready.includes(nameOf(object))));
+      await budget.makeRoom(
+        current.filter((object) => unready.includes(nameOf(object))),
+        isLeftOut,
+      );
       return unready.length === 0 || undefined;
     },
     diagnose: () => diagnoseWorkloads(client, gates, signal),

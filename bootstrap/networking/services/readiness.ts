@@ -4,24 +4,35 @@ import type { KubeClient } from "../../../internal/kube/client.ts";
 import { controllerKindOf, Node, Pod } from "../../../internal/kube/model/kinds.ts";
 import { nameOf } from "../../../internal/kube/model/object.ts";
 import type { KubeObject } from "../../../internal/kube/model/object.ts";
+import { isConditionTrue } from "../../../internal/kube/model/readiness-conditions.ts";
 import { isLost } from "../../../internal/kube/model/readiness-nodes.ts";
 import { hasAvailableUpdatedPod, isRolledOut } from "../../../internal/kube/model/readiness-rollout.ts";
 import { describePods, type UnreadyPod, unreadyPods } from "../../../internal/kube/unready-pods.ts";
+import type { Joins } from "../../nodes/drain/joins.ts";
+
+/** Selects the nodes that a rollout does not wait for. */
+export type IsLeftOut = (node: KubeObject) => boolean;
+
+/** Leaves out unreachable nodes, and those that were unhealthy before the run and are still not Ready. */
+export function lostOrDeferred(joins: Pick<Joins, "isDeferred">): IsLeftOut {
+  return (node) => isLost(node) || (joins.isDeferred(node.metadata.name) && !isConditionTrue(node, "Ready"));
+}
 
 /**
- * The names of the workloads that are not ready yet. Unreachable nodes do not count, because they are repaired or
+ * The names of the workloads that are not ready yet. Nodes that are left out do not count, because they are repaired or
  * removed only after the services.
  */
 export async function unreadyWorkloads(
   client: KubeClient,
   gates: readonly KubeObject[],
   signal: AbortSignal,
+  isLeftOut: IsLeftOut = isLost,
 ): Promise<readonly string[]> {
   const unready = (lost: number): Promise<readonly string[]> =>
     unreadyIgnoringLostNodes(client, { gates, lost }, signal);
   const all = await unready(0);
   if (all.length === 0) return [];
-  const lost = (await lostNodes(client, signal)).length;
+  const lost = (await new KubeApi(client, signal).list(Node)).filter(isLeftOut).length;
   return lost === 0 ? all : unready(lost);
 }
 

@@ -4,6 +4,7 @@ import type { KubeClient } from "../../../internal/kube/client.ts";
 import { Node } from "../../../internal/kube/model/kinds.ts";
 import type { KubeObject } from "../../../internal/kube/model/object.ts";
 import { isLost } from "../../../internal/kube/model/readiness-nodes.ts";
+import type { IsLeftOut } from "./readiness.ts";
 
 /** A node keeps its routes and rules while its pod restarts, and a rollout takes ten rounds at any cluster size. */
 const percent = 10;
@@ -27,12 +28,12 @@ export class RolloutBudget {
     this.#options = options;
   }
 
-  /** Raises the budget of the DaemonSets among these objects by the number of nodes that are unreachable now. */
-  async makeRoom(objects: readonly KubeObject[]): Promise<void> {
+  /** Raises the budget of the DaemonSets among these objects by the number of nodes that are left out now. */
+  async makeRoom(objects: readonly KubeObject[], isLeftOut: IsLeftOut = isLost): Promise<void> {
     const daemonSets = objects.filter(({ kind }) => kind === "DaemonSet");
     if (daemonSets.length === 0) return;
     const nodes = await new KubeApi(this.#client, this.#options.signal).list(Node);
-    const lost = nodes.filter(isLost).length;
+    const lost = nodes.filter(isLeftOut).length;
     if (lost === 0) return;
     const budget = lost + Math.ceil((nodes.length * percent) / 100);
     for (const object of daemonSets.filter((each) => this.#raised.get(each) !== budget)) {

@@ -28,7 +28,8 @@ export interface NodeDrain {
   readonly log: (line: string) => void;
 }
 
-interface RemovalDrain extends Pick<NodeDrain, "policy"> {
+/** How a node that leaves the cluster is drained. */
+export interface RemovalDrain extends Pick<NodeDrain, "policy">, Pick<DrainOptions, "keptVolumes"> {
   readonly hasKubelet: boolean;
   /** Whether a node of the same kind stays, or joins first, so that the drain is never skipped. @default false */
   readonly hasPeer?: boolean;
@@ -96,11 +97,13 @@ export async function drainForRemoval(
   operation: Operation,
   client: KubeClient,
   { name, nodeName, role }: Pick<ReachableHost, "name" | "nodeName"> & Partial<Pick<ReachableHost, "role">>,
-  { policy: wanted, hasKubelet, hasPeer = false }: RemovalDrain,
+  { policy: wanted, hasKubelet, hasPeer = false, keptVolumes }: RemovalDrain,
 ): Promise<void> {
   const { signal, preview } = operation;
   // Apps are updated after the control plane, but before a worker is removed. A failed preview would stop their update.
-  const policy = hasKubelet ? { ...wanted, defersBudgets: preview && role === "worker" } : withoutWaiting;
+  const policy = hasKubelet
+    ? { ...wanted, keptVolumes, defersBudgets: preview && role === "worker" }
+    : withoutWaiting;
   const onProgress = (line: string): void => {
     operation.log(name, line);
   };

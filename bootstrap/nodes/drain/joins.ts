@@ -13,6 +13,7 @@ interface Join {
 /** The workers that one run is bringing to Ready. They count against `maxUnavailable` even while they have no Node. */
 export class Joins {
   readonly #joins = new Map<string, Join>();
+  readonly #deferred = new Set<string>();
 
   /** Records that a worker was removed, and that its replacement will join under the same name. */
   expect(nodeName: string, pool: string | undefined, withinMs = scaled(successorMs)): void {
@@ -21,6 +22,7 @@ export class Joins {
 
   /** Runs the work that ends with the worker Ready. */
   async track(nodeName: string, pool: string | undefined, work: () => Promise<void>): Promise<void> {
+    this.#deferred.delete(nodeName);
     this.expect(nodeName, pool, Infinity);
     try {
       await work();
@@ -33,6 +35,16 @@ export class Joins {
 
   forget(nodeName: string): void {
     this.#joins.delete(nodeName);
+  }
+
+  /** Records that a node was unhealthy before the run, which goes on without it. */
+  defer(nodeName: string): void {
+    this.forget(nodeName);
+    this.#deferred.add(nodeName);
+  }
+
+  isDeferred(nodeName: string): boolean {
+    return this.#deferred.has(nodeName);
   }
 
   /** The node names of a pool's joins. */

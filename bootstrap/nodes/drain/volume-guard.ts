@@ -7,6 +7,8 @@ import { listNodes } from "./nodes.ts";
 /** Nodes that are about to be removed. */
 export interface NodeRemoval {
   readonly nodeNames: readonly string[];
+  /** The names of the volumes that stay on a host which joins again. @default [] */
+  readonly kept?: readonly string[];
   /** Whether the user has accepted the loss of their local volumes. */
   readonly force: boolean;
   /** What else the user can do, appended to the fix of each volume. */
@@ -24,7 +26,7 @@ export interface NodeRemoval {
  */
 export async function guardLocalVolumes(
   client: KubeClient,
-  { nodeNames, force, alternatives, signal, action }: NodeRemoval,
+  { nodeNames, kept = [], force, alternatives, signal, action }: NodeRemoval,
 ): Promise<readonly string[]> {
   const nodes = await listNodes(client, signal);
   const staying = [...nodes].flatMap(([name, { labels }]) =>
@@ -39,7 +41,7 @@ export async function guardLocalVolumes(
       staying,
       signal,
     );
-    for (const volume of volumes) {
+    for (const volume of volumes.filter((each) => !kept.includes(each.name))) {
       const problem = problemOf(volume, name, alternatives);
       const next = volume.isRetained
         ? ""

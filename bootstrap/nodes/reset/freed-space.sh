@@ -1,4 +1,4 @@
-# Prints the size in KiB and the path of the large things that a worker's reset deletes.
+# Prints the size in KiB and the path of the large things that a reset deletes.
 # The other folders of the kubelet are left out, because persistent volumes are mounted there.
 #
 # Variables:

@@ -6,7 +6,7 @@ import { pathVariables } from "../../core/host/paths.ts";
 
 const freedSpace = shellFile(import.meta.url, "./freed-space.sh");
 
-/** Adds the space that a reset would free to a worker's disks. It is slow, because it visits every file of every image. */
+/** Adds the space that a reset would free to a host's disks. It is slow, because it visits every file of every image. */
 export async function withFreedSpace(
   runner: Runner,
   facts: HostFacts,

@@ -12,10 +12,16 @@ import { releaseScript, resetScript } from "./reset-script.ts";
 import { leftovers } from "./residue.ts";
 import { dataFoldersOf } from "../../core/host/data-folders.ts";
 import { missingDisks } from "../../phases/os/missing-disks.ts";
+import { paths } from "../../core/host/paths.ts";
 import { runUnit } from "../../core/host/unit.ts";
 
 /** `silent`: the host is unreachable. `foreign`: it does not belong to the cluster, and was left alone. */
 export type ResetOutcome = "reset" | "silent" | "foreign";
+
+interface ResetOptions {
+  /** Whether the host joins again, and so keeps its snapshots and the etcd data that a restore moved aside. @default false */
+  readonly keepsData?: boolean;
+}
 
 type Target = Pick<ReachableHost, "name" | "connection">;
 
@@ -34,6 +40,7 @@ export async function resetHost(
   operation: Operation,
   clusterId: string,
   host: Target,
+  { keepsData = false }: ResetOptions = {},
 ): Promise<ResetOutcome> {
   const { name, connection } = host;
   const { pool, signal, preview, onIntent } = operation;
@@ -42,7 +49,7 @@ export async function resetHost(
   if (facts.owner?.clusterId !== clusterId || runsForeignCluster(operation, name, facts)) return "foreign";
   const { role } = facts.owner;
   requireDisks(name, facts, role);
-  onIntent({ host: name, what: "reset the host" });
+  onIntent({ host: name, what: intentOf(keepsData) });
   if (preview) return "reset";
   const runner = pool.get(name, connection);
   operation.onPhase?.(name, "reset");
@@ -53,8 +60,13 @@ export async function resetHost(
     // An interrupted run may have finished meanwhile. The files that it has restored are the user's.
     if ((await settleUnits(runner, facts, operation)) && (await readOwner(runner, signal)) === undefined)
       return;
-    await runUnit({ runner, signal, log }, { name: "reset", script: resetScript(role), deadlineSeconds });
-    const left = leftovers(await gatherFacts(runner, request, signal), role);
+    await runUnit(
+      { runner, signal, log },
+      { name: "reset", script: resetScript(role, keepsData), deadlineSeconds },
+    );
+    const left = leftovers(await gatherFacts(runner, request, signal), role).filter(
+      (trace) => !keepsData || trace !== paths.state,
+    );
     if (left.length > 0) {
       throw new KeelsonError(
         "KEELSON_COMMAND_FAILED",
@@ -72,6 +84,10 @@ export async function resetHost(
     else log(message);
   }
   return "reset";
+}
+
+function intentOf(keepsData: boolean): string {
+  return keepsData ? "reset the host, and keep its local volumes and snapshots" : "reset the host";
 }
 
 /** The keys and data on a disk that is not mounted would outlast the reset, and return with the disk. */

@@ -36,10 +36,11 @@ const files = [
 ];
 
 /** The script that removes a cluster's containers, mounts, links, firewall rules and files from a host. */
-export function resetScript(role: "controlPlane" | "worker"): string {
+export function resetScript(role: "controlPlane" | "worker", keepsData = false): string {
   return reset.script({
     ...pathVariables,
     ROLE: role,
+    KEEPS_DATA: keepsData,
     UNITS: [
       balancerUnit.name,
       virtualAddressUnit.name,

@@ -4,6 +4,7 @@
 #
 # Variables:
 #   ROLE                  controlPlane or worker
+#   KEEPS_DATA            true to keep the snapshots, and the etcd data that a restore has moved aside
 #   UNITS                 keelson's units that every reset stops
 #   FILES                 files that keelson has written outside its own folders
 #   STAGING_FOLDERS       the folders in which binaries are staged
@@ -100,7 +101,23 @@ remove_data() {
   empty_folder "$KUBELET_PATH"
   empty_folder "$CONTAINERD_DATA_PATH"
   rm -f "$INITIALIZED_PATH"
-  [ "$ROLE" != controlPlane ] || empty_folder "$ETCD_DATA_PATH"
+  [ "$ROLE" != controlPlane ] || remove_own_entries "$ETCD_DATA_PATH"
+}
+
+# remove_own_entries FOLDER: empties a folder in which the user has copies of etcd's data.
+remove_own_entries() {
+  if [ "$KEEPS_DATA" = false ]; then
+    empty_folder "$1"
+  else
+    points=$newline$(all_mount_points) || return
+    for_each_entry "$1" delete_unless_kept "$1"
+  fi
+}
+
+# delete_unless_kept FOLDER ENTRY
+delete_unless_kept() {
+  case ${2##*/} in keelson-former*) return 0 ;; esac
+  ! is_cluster_name "$1" "${2##*/}" || delete_entry "$2"
 }
 
 # The caller's check does not cover binaries, and their list is deleted below.
@@ -168,5 +185,6 @@ undo_host_state
 [ ! -f "$FIREWALL_UNDO_PATH" ] || sh "$FIREWALL_UNDO_PATH"
 unmask_units
 systemctl reset-failed
-remove_folder "$STATE_PATH"
+remove_own_entries "$STATE_PATH"
+rmdir "$STATE_PATH"
 flush_disks

@@ -3,7 +3,9 @@ import { KeelsonError } from "../../../internal/errors.ts";
 import type { KubeClient } from "../../../internal/kube/client.ts";
 import { waitFor } from "../../../internal/waiting/wait.ts";
 import type { BundleFile } from "../../../internal/toolchain/bundle/bundle.ts";
-import { poolOf } from "../../core/api/node-settings.ts";
+import { drainAnnotation } from "../../../internal/kube/drain.ts";
+import { isInPool, poolOf } from "../../core/api/node-settings.ts";
+import type { NodeFacts } from "../../core/host/node-facts.ts";
 import { drainForMaintenance, returnToService } from "../drain/drain-node.ts";
 import { listNodes } from "../drain/nodes.ts";
 import { withDrainSlot } from "../drain/slots.ts";
@@ -74,7 +76,7 @@ async function upgradeInTurn(view: NodeView, context: ChangeContext, file: Bundl
     pool: poolOf(host),
     joins: view.joins,
     deadlineMs: turnDeadlineMs,
-    nodes: () => listNodes(client, signal),
+    nodes: async () => withoutPendingWorkers(await listNodes(client, signal), view),
     onWaiting: log,
   };
   if (view.soak) await waitForSoak({ ...turn, ...view.soak, kubernetes: view.bundle.kubernetes });
@@ -88,6 +90,25 @@ async function upgradeInTurn(view: NodeView, context: ChangeContext, file: Bundl
       return true;
     });
   }
+}
+
+/**
+ * Leaves out the workers that were down before the run and that the upgrade has not reached, so that it cannot be what
+ * broke them. They hold up neither their pool nor the next wave. Pure.
+ */
+export function withoutPendingWorkers(
+  nodes: ReadonlyMap<string, NodeFacts>,
+  { joins, bundle, soak }: Pick<NodeView, "joins" | "bundle" | "soak">,
+): ReadonlyMap<string, NodeFacts> {
+  const isPending = ([name, { kubeletVersion: version, annotations }]: readonly [
+    string,
+    NodeFacts,
+  ]): boolean =>
+    joins?.isDeferred(name) === true && version !== bundle.kubernetes && !(drainAnnotation in annotations);
+  const wave = [...nodes].filter(([, node]) => soak?.pools.some((pool) => isInPool(node, pool)));
+  // A soak period without any upgraded node would prove nothing.
+  const needed = wave.every(isPending) ? wave.map(([name]) => name) : [];
+  return new Map([...nodes].filter((entry) => !isPending(entry) || needed.includes(entry[0])));
 }
 
 /** Downloads the kubelet before the node's turn, so that no node is drained while it waits for a download. */

@@ -8,7 +8,7 @@ import { rejectedLoginIn } from "../../../internal/ssh/rejected-login.ts";
 import { retry } from "../../../internal/waiting/retry.ts";
 import { scaled } from "../../../internal/waiting/timeout-scale.ts";
 import { clusterApi, openClient, updateRetries } from "../../core/api/cluster-api.ts";
-import { drainForRemoval } from "../drain/drain-node.ts";
+import { drainForRemoval, type RemovalDrain } from "../drain/drain-node.ts";
 import { waitForInitializedWorkers } from "../drain/initialized.ts";
 import { joinsOf } from "../drain/joins.ts";
 import { listNodes } from "../drain/nodes.ts";
@@ -18,6 +18,7 @@ import { guardLocalVolumes } from "../drain/volume-guard.ts";
 import { hostAnnotation, ownerAnnotation, poolLabel, poolOf } from "../../core/api/node-settings.ts";
 import { type NodeFacts, parseNode } from "../../core/host/node-facts.ts";
 import type { Operation, ReachableHost, WorkerRequest } from "../../core/host/operation.ts";
+import { keptVolumes } from "../reset/kept-volumes.ts";
 import { factsIfReachable, resetHost } from "../reset/reset-host.ts";
 
 /**
@@ -34,6 +35,8 @@ export interface RemovalRequest extends WorkerRequest {
   readonly hasSuccessor?: boolean;
   /** Whether `applyWorker` follows under any node name. @default false */
   readonly isReplaced?: boolean;
+  /** Whether the same machine joins again under the same name, and keeps its local volumes. @default false */
+  readonly isRepaired?: boolean;
 }
 
 /**
@@ -62,10 +65,13 @@ export async function removeWorker(
     }
     const node = raw && parseNode(raw);
     const isForeign = node !== undefined && !isOwn(request, node, facts);
+    const kept = await volumesToKeep(operation, request, client, facts);
     const lost =
-      isForeign && request.deletesMachine !== true ? [] : await checkVolumes(operation, request, client);
+      isForeign && request.deletesMachine !== true
+        ? []
+        : await checkVolumes(operation, request, client, kept);
     const leave = async (): Promise<readonly string[]> => {
-      if (facts) await resetHost(operation, clusterId, host);
+      if (facts) await resetHost(operation, clusterId, host, { keepsData: request.isRepaired === true });
       const isGone = client ? await deleteNode(operation, request, { client, facts }) : undefined;
       // A successor with the same name runs the pods again, and an unreachable host may still run them.
       if (client && facts && isGone === true && request.hasSuccessor !== true && !operation.preview)
@@ -79,16 +85,38 @@ export async function removeWorker(
       ];
     };
     const runsPods = isOwn(request, node, facts) && (node.ready || hasKubelet(facts));
-    return await (client && runsPods ? drainThen(operation, request, { client, facts }, leave) : leave());
+    const drain = { hasKubelet: confirmsEvictions(request, node, facts), keptVolumes: kept };
+    return await (client && runsPods ? drainThen(operation, request, { client, ...drain }, leave) : leave());
   } finally {
     client?.close();
   }
+}
+
+/** The local volumes that a repair keeps. Without the API or the host, none is known to stay. */
+async function volumesToKeep(
+  { pool, signal }: Operation,
+  { host: { name, nodeName, connection }, isRepaired }: RemovalRequest,
+  client: KubeClient | undefined,
+  facts: HostFacts | undefined,
+): Promise<readonly string[]> {
+  if (isRepaired !== true || !client || !facts || !connection) return [];
+  return await keptVolumes(client, pool.get(name, connection), nodeName, signal);
+}
+
+/** The broken node that a repair is for may never confirm that its pods have stopped, although its kubelet runs. */
+function confirmsEvictions(
+  { isRepaired }: RemovalRequest,
+  node: NodeFacts | undefined,
+  facts: HostFacts | undefined,
+): boolean {
+  return hasKubelet(facts) && (isRepaired !== true || node?.ready === true);
 }
 
 async function checkVolumes(
   { signal, preview }: Operation,
   request: RemovalRequest,
   client: KubeClient | undefined,
+  kept: readonly string[],
 ): Promise<readonly string[]> {
   const { host, access, drain: policy, deletesMachine, hasSuccessor } = request;
   const force = policy?.force === true;
@@ -98,7 +126,7 @@ async function checkVolumes(
     const isRenameable = deletesMachine === true && hasSuccessor !== true && poolLabel in host.labels;
     const rename = `. If you renamed pool "${poolOf(host) ?? ""}", restore that name: its machines are named after it`;
     const alternatives = `. To accept the loss, ${consent}${isRenameable ? rename : ""}`;
-    return guardLocalVolumes(client, { nodeNames: [host.nodeName], force, alternatives, signal });
+    return guardLocalVolumes(client, { nodeNames: [host.nodeName], kept, force, alternatives, signal });
   }
   const action = actionThatNeedsApi(request);
   if (action === undefined || force || access.kubeconfig === "") return [];
@@ -196,7 +224,7 @@ function waitForReadyApi(
 async function drainThen(
   operation: Operation,
   request: RemovalRequest,
-  { client, facts }: Removal,
+  { client, ...drain }: Pick<Removal, "client"> & Pick<RemovalDrain, "hasKubelet" | "keptVolumes">,
   leave: () => Promise<readonly string[]>,
 ): Promise<readonly string[]> {
   const { host, clusterId, maxUnavailable = 1 } = request;
@@ -208,7 +236,7 @@ async function drainThen(
   const nodes = (): Promise<ReadonlyMap<string, NodeFacts>> => listNodes(client, signal);
   const work = async (): Promise<readonly string[]> => {
     // Only now is it known whether the pods can move, because a replacement that was waited for can take them.
-    await drainForRemoval(operation, client, host, { policy: request.drain, hasKubelet: hasKubelet(facts) });
+    await drainForRemoval(operation, client, host, { ...drain, policy: request.drain });
     return leave();
   };
   if (operation.preview) return work();

@@ -1,3 +1,4 @@
+import type { HostFacts } from "../../../clusters/facts.ts";
 import { highestVersions } from "../../../clusters/runtime-versions.ts";
 import { hostStateSettings } from "../../../clusters/settings/host-state.ts";
 import type { KubeClient } from "../../../internal/kube/client.ts";
@@ -6,7 +7,7 @@ import type { ClusterApi } from "../../core/api/cluster-api.ts";
 import { supplyFor } from "../../host-config/artifacts/supply.ts";
 import { warnAboutAbsentVolumes } from "../absent-volumes.ts";
 import { joinsOf } from "../drain/joins.ts";
-import { afterReset as factsAfterReset } from "./after-reset.ts";
+import { viewAfterReset } from "../reset/after-reset.ts";
 import { blankFacts } from "../../inspection/facts/blank.ts";
 import { declaredRequest, factsRequest, gatherFacts } from "../../inspection/facts/gather.ts";
 import { expandHost } from "../../security/hardening/expand.ts";
@@ -22,7 +23,7 @@ import {
 } from "../../core/api/node-settings.ts";
 import { requestAnnotation } from "../../core/api/sign-serving.ts";
 import type { ApplyWorker, Operation, PendingWork, WorkerRequest } from "../../core/host/operation.ts";
-import { unlessDeferred } from "../../core/host/defer.ts";
+import { isUnreachable, ofUnhealthyHost, unlessDeferred } from "../../core/host/defer.ts";
 import { unlessAborted } from "../../../internal/waiting/unless-aborted.ts";
 import { listPending } from "../../phases/plan/pending.ts";
 import type { NodeView } from "../../phases/node/node.ts";
@@ -30,8 +31,6 @@ import { imagePrefetchPlan, workerPlan } from "../../phases/plan/plan.ts";
 import { runPlan } from "../../phases/plan/run-plan.ts";
 import type { PlanTarget, Step } from "../../phases/plan/run-plan.ts";
 import type { NodeFacts } from "../../core/host/node-facts.ts";
-import { checkSpace } from "../../inspection/preflight/check-space.ts";
-import { withFreedSpace } from "../reset/freed-space.ts";
 import { isKubeletPortOpen } from "./kubelet-port.ts";
 import { versions } from "../../../internal/toolchain/versions.ts";
 
@@ -166,6 +165,18 @@ async function withApi<Result>(
   }
 }
 
+/** A failed login is the host's fault if its Node is down too. Otherwise the program may have the wrong credentials. */
+async function factsOfNode(
+  facts: Promise<HostFacts>,
+  node: Promise<NodeFacts | undefined> | undefined,
+): Promise<HostFacts> {
+  try {
+    return await facts;
+  } catch (error) {
+    throw !isUnreachable(error) && (await node)?.ready === false ? ofUnhealthyHost(error) : error;
+  }
+}
+
 async function targetOf(
   operation: Operation,
   {
@@ -215,18 +226,17 @@ async function targetOf(
     host: name,
     runner,
     gather: async () => {
+      const asked = api?.node(host.nodeName);
       const [facts, node] = await Promise.all([
-        runner ? gatherFacts(runner, request, operation.signal) : blankFacts(host),
-        api?.node(host.nodeName),
+        runner ? factsOfNode(gatherFacts(runner, request, operation.signal), asked) : blankFacts(host),
+        asked,
       ]);
       const supplied = {
         ...fixed,
         ...(await supplyFor(operation, { cluster, host, facts, controlPlane: peers })),
       };
       if (!afterReset || !operation.preview) return { ...supplied, facts, node };
-      const reset = { ...supplied, facts: factsAfterReset(facts, cluster.network), node: undefined };
-      if (runner === undefined || checkSpace(reset).length === 0) return reset;
-      return { ...reset, facts: await withFreedSpace(runner, reset.facts, operation.signal) };
+      return viewAfterReset({ ...supplied, facts, node }, runner, operation.signal);
     },
     gatherNode: async (view) => ({ ...view, node: await api?.node(host.nodeName) }),
     validate: (view, steps) => {

@@ -1,15 +1,16 @@
 import { waitFor } from "../../../internal/waiting/wait.ts";
 import { queryLocalApiServer } from "../../inspection/facts/script.ts";
 import type { ChangeContext, ControlPlaneView, Phase } from "../../core/host/view.ts";
+import type { Operation } from "../../core/host/operation.ts";
 import { diagnoseKubelet } from "../../core/host/diagnose-kubelet.ts";
 
 /**
  * A control plane host is ready when its API server passes /readyz, which includes etcd. Node readiness is not
  * required.
  */
-export const apiReady: Phase<ControlPlaneView> = {
+export const apiReady: Phase<ControlPlaneView & Pick<Operation, "isRetry">> = {
   title: "API ready",
-  plan: ({ facts, host }) => {
+  plan: ({ facts, host, isRetry }) => {
     // kubeadm init already waits for the API server, so a preview must not list another wait.
     if (facts.kubernetes.apiReady || facts.kubernetes.initialized === undefined) return [];
     return [
@@ -20,7 +21,7 @@ export const apiReady: Phase<ControlPlaneView> = {
         work: async (context) => {
           await waitFor({
             what: `the API server of "${host.name}" to be ready`,
-            deadlineMs: 240_000,
+            deadlineMs: isRetry === true ? 30_000 : 240_000,
             signal: context.signal,
             probe: () => isReady(context),
             diagnose: (signal) => diagnose({ ...context, signal }),

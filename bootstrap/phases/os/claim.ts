@@ -79,8 +79,15 @@ function tokenOf(view: HostView): Omit<OwnerToken, "format"> {
     nodeName: host.nodeName,
     role: host.role,
     kubernetes: runningVersion ?? cluster.kubernetes,
+    ...generationOf(view),
     ...stackOf(view),
   };
+}
+
+/** Only a host without a node gets a generation, which thus shows that its repair is done. An outdated one is dropped. */
+function generationOf({ facts: { owner }, hostGeneration }: HostView): Pick<OwnerToken, "generation"> {
+  const generation = owner === undefined ? hostGeneration : owner.generation;
+  return generation && generation === (hostGeneration ?? generation) ? { generation } : {};
 }
 
 /** A run outside Pulumi keeps the recorded project and stack. */

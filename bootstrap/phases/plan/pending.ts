@@ -42,7 +42,7 @@ export async function listPending(
     const changed = hostChangedIntents(error, host);
     if (changed.length > 0) return changed;
     if (error instanceof ProblemsError && canDefer(operation, error)) {
-      defer(operation, host, error);
+      defer(operation, error.problems[0]?.where ?? host, error);
       return undefined;
     }
     const rejection = rejectedLoginIn(error);

@@ -113,14 +113,23 @@ export const apiRecoveryPlan: readonly Step<ControlPlaneView & NodeView>[] = [
 ];
 
 /** Makes an existing control plane host ready for others to join through it, with the SANs that they will use. */
-export const servingPlan: readonly Step<ControlPlaneView & NodeView>[] = [
-  ...preparationPlan,
-  [withHooks("controlPlane", etcdMember)],
-  [wantedSans, virtualAddress],
-  [withRepeatedHooks("controlPlane", componentVersions)],
-  ...apiRecoveryPlan,
-  [withRepeatedHooks("certificates", apiCertificate)],
-];
+export const servingPlan = servingSteps([withHooks("controlPlane", etcdMember)]);
+
+/** The same while another host is repaired. etcd cannot spare a member for a restart until that one is back. */
+export const servingPlanBeforeRepair = servingSteps();
+
+function servingSteps(
+  ...etcd: readonly Step<ControlPlaneView & NodeView>[]
+): readonly Step<ControlPlaneView & NodeView>[] {
+  return [
+    ...preparationPlan,
+    ...etcd,
+    [wantedSans, virtualAddress],
+    [withRepeatedHooks("controlPlane", componentVersions)],
+    ...apiRecoveryPlan,
+    [withRepeatedHooks("certificates", apiCertificate)],
+  ];
+}
 
 /** Initializes the first control plane host, or reconciles an existing one. */
 export const controlPlanePlan = controlPlaneSteps(initialize);

@@ -124,7 +124,7 @@ export interface BareMetalHost extends HostState<pulumi.Input<string>> {
   readonly hooks?: Hooks<pulumi.Input<string>>;
   /** The base URL of an HTTP mirror of the artifacts that this host can reach. @default - no mirror for this host */
   readonly mirror?: pulumi.Input<string>;
-  /** Change this value to reset a worker and join it again, for example after its host failed or was reinstalled. */
+  /** Change this value to repair the node: the host is reset and joins again, and keeps its local volumes and snapshots. */
   readonly generation?: Generation;
   /** How the node is drained. @default - the `drain` of its pool or of the control plane */
   readonly drain?: WorkerRemovalArgs["drain"];

@@ -22,6 +22,8 @@ export interface SshClusterHosts extends Pick<ClusterTraits, "machine" | "publis
   readonly settings?: ControlPlaneSettings<pulumi.Input<string>>;
   /** How and when the control plane's nodes are drained. @default - at any time, and nothing is forced */
   readonly draining?: Pick<ControlPlaneArgs, "drain" | "hostDrains" | "windows">;
+  /** The `generation` of the control plane hosts that have one. @default - their hosts cannot have any */
+  readonly generations?: Readonly<Record<string, Generation>>;
   readonly workers: Readonly<Record<string, SshWorker>>;
   /** The taints of each pool of cloud machines, which may have none at the moment. @default [] */
   readonly poolTaints?: readonly (readonly Taint[])[];

@@ -98,6 +98,7 @@ export function planCluster(
       ...pickDefined(args, ["allowNewCluster", "keyGeneration", "secretGeneration"]),
       ...(restore && { restore }),
       ...given.draining,
+      ...pickDefined(given, ["generations"]),
     },
     controlPlaneImages,
     addOns,

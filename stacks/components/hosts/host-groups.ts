@@ -183,6 +183,15 @@ export function controlPlaneDraining(
   };
 }
 
+/** The `generation` of the hosts that have one. */
+export function generationsOf(hosts: Hosts): NonNullable<SshClusterHosts["generations"]> {
+  return Object.fromEntries(
+    Object.entries(hosts).flatMap(([key, { generation }]) =>
+      generation === undefined ? [] : [[key, generation]],
+    ),
+  );
+}
+
 /** The host's lists are added to the pool's. In a map, the host wins key by key. */
 function mergedSettings(pool: Settings, host: Settings): Settings {
   const merged = hostSettings.flatMap((key) => {

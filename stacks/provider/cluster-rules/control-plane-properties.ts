@@ -18,6 +18,8 @@ export interface ControlPlaneInputs {
   readonly clusterId?: string;
   readonly identity?: Identity;
   readonly hosts: HostRecord;
+  /** The `generation` of the hosts that have one. A new value repairs that host. Missing in older states. */
+  readonly generations?: Readonly<Record<string, number | string>>;
   /** The workers. While a new control plane starts, they are prepared as far as possible without it. */
   readonly ahead?: HostRecord;
   readonly drain?: DrainPolicy;

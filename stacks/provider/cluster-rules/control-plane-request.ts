@@ -8,10 +8,11 @@ import { currentHostCluster } from "./host-cluster.ts";
 import {
   clusterOrPlaceholder,
   identityOrPlaceholder,
+  startedHosts,
   toReachableHosts,
   withFormerHooks,
 } from "../hosts/hosts.ts";
-import { mayExist } from "../core/prior.ts";
+import { mayExist, possibleInputs } from "../core/prior.ts";
 import type { Call } from "../core/resource.ts";
 
 export type ControlPlaneRequest = Parameters<ApplyControlPlane>[1] & Pick<HostedRequest, "recorded">;
@@ -37,6 +38,9 @@ export async function requestOf(
     drains: Object.fromEntries(
       [...removed, ...declared].map(({ host, ownDrain }) => [host.name, ownDrain ?? drain]),
     ),
+    established: prior ? establishedHosts(inputs, prior) : [],
+    repairs: prior ? hostsToRepair(inputs, prior) : [],
+    generations: Object.fromEntries(declared.map(({ host }) => [host.name, generationOf(inputs, host.name)])),
     ahead: toReachableHosts(ahead),
     // Their WorkerNode resources drain them and check their volumes before removing them.
     leavingNodes: workers.map(({ nodeName }) => nodeName),
@@ -65,6 +69,27 @@ export async function operationsOf(
     applyControlPlane: (operation, request) => applyHostedControlPlane(operation, complete(request)),
     pendingControlPlane: (operation, request) => pendingHostedControlPlane(operation, complete(request)),
   };
+}
+
+/** The hosts that the last completed update had too, except those whose machines this run starts. */
+function establishedHosts({ hosts }: ControlPlaneInputs, { lastCompleted }: PriorControlPlane): string[] {
+  const started = startedHosts(hosts, lastCompleted.hosts);
+  return Object.keys(hosts).filter(
+    (name) => lastCompleted.hosts[name]?.nodeAddress === hosts[name]?.nodeAddress && !started.includes(name),
+  );
+}
+
+/** The hosts with a new `generation`. Earlier releases ignored it, so the first that the state sees asks for nothing. */
+function hostsToRepair(inputs: ControlPlaneInputs, prior: PriorControlPlane): string[] {
+  const before = possibleInputs(prior).find(({ generations }) => generations !== undefined);
+  if (before === undefined) return [];
+  return Object.keys(inputs.hosts).filter(
+    (name) => name in before.hosts && !["", generationOf(before, name)].includes(generationOf(inputs, name)),
+  );
+}
+
+function generationOf({ generations }: ControlPlaneInputs, host: string): string {
+  return String(generations?.[host] ?? "");
 }
 
 function membersOf({ hosts, hostDrains = {} }: ControlPlaneInputs) {

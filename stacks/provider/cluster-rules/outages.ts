@@ -27,7 +27,7 @@ type Outputs = Record<string, unknown>;
  *   is still no response, it warns and stays pending, or fails with `requireReachable`.
  * - A host that this run's read has deferred is not waited for a second time, unless the inputs differ.
  * - A change that has failed defers no host, because it may be what broke that host.
- * - Neither does an upgrade, or a change of the endpoint's mode.
+ * - Neither does a restore, a change of the endpoint's mode, or the upgrade of a control plane.
  * - If the run changes `sshFrom`, a preview uses the recorded state of what it cannot reach, and an update waits for the rule.
  * - The preview of what follows a control plane does not need its API, because the update may repair that first.
  */
@@ -122,27 +122,36 @@ function update(
   inputs: unknown,
   prior: Prior<unknown, Outputs>,
 ): Promise<Outputs> {
-  const completed = { id: prior.id, inputs: toValue(prior.lastCompleted), outputs: {} };
-  const isChange = (wanted: unknown): boolean =>
-    diffResource(resource, completed, toValue(wanted)).properties.length > 0;
-  const hasFailedChange = (prior.failed ?? []).some(isChange);
-  if (isChange(inputs)) {
-    const needsAll = hasFailedChange || isClusterTransition(inputs, prior.lastCompleted);
+  const hasFailed = hasFailedChange(resource, prior);
+  if (isChange(resource, prior, inputs)) {
+    const needsAll = hasFailed || isClusterTransition(inputs, prior.lastCompleted);
     const operation = needsAll ? needingAllHosts(call.operation) : call.operation;
     return resource.update({ ...call, operation }, inputs, prior);
   }
   // Only a run that succeeds may forget what a failed change has left.
-  return hasFailedChange ? resource.update(call, inputs, prior) : repair(resource, call, inputs, prior);
+  return hasFailed ? resource.update(call, inputs, prior) : repair(resource, call, inputs, prior);
+}
+
+/** Whether an update with other inputs has failed since the last one that completed. */
+export function hasFailedChange(resource: AnyResource, prior: Prior<unknown, unknown>): boolean {
+  return (prior.failed ?? []).some((inputs) => isChange(resource, prior, inputs));
+}
+
+function isChange(resource: AnyResource, prior: Prior<unknown, unknown>, inputs: unknown): boolean {
+  const completed = { id: prior.id, inputs: toValue(prior.lastCompleted), outputs: {} };
+  return diffResource(resource, completed, toValue(inputs)).properties.length > 0;
 }
 
 /**
- * Whether later steps rely on every host having this change: the next wave of an upgrade, or the removal of the old
- * endpoint, which would cut off a deferred host that still runs pods. A value that a preview does not know is no change.
+ * Whether later steps rely on every host having this change. Kubelets follow the version of all API servers, and the
+ * removal of the old endpoint would cut off a deferred host that still runs pods. A value that a preview does not know is
+ * no change.
  */
 function isClusterTransition(inputs: unknown, completed: unknown): boolean {
-  return [["kubernetes"], ["endpoint", "mode"]].some((path) => {
-    const wanted = textAt(inputs, "cluster", ...path);
-    return wanted !== "" && wanted !== textAt(completed, "cluster", ...path);
+  const upgrade = textAt(inputs, "host", "role") === "worker" ? [] : [["cluster", "kubernetes"]];
+  return [...upgrade, ["cluster", "endpoint", "mode"], ["restored"]].some((path) => {
+    const wanted = textAt(inputs, ...path);
+    return wanted !== "" && wanted !== textAt(completed, ...path);
   });
 }
 
@@ -153,10 +162,14 @@ async function repair(
   inputs: unknown,
   prior: Prior<unknown, Outputs>,
 ): Promise<Outputs> {
+  const deferred = [...(readsOf(call).get(`${resource.type} ${prior.id}`)?.hosts ?? [])];
+  const onDeferred = (warning: HostWarning): void => {
+    deferred.push(warning);
+    call.operation.onDeferred?.(warning);
+  };
   try {
-    return await resource.update(call, inputs, prior);
+    return await resource.update({ ...call, operation: { ...call.operation, onDeferred } }, inputs, prior);
   } catch (error) {
-    const deferred = readsOf(call).get(`${resource.type} ${prior.id}`)?.hosts ?? [];
     if (deferred.length === 0 || !KeelsonError.is(error) || error.code !== "KEELSON_QUORUM_LOST") throw error;
     call.operation.onSilence?.(error.message);
     return {};

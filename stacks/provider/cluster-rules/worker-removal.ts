@@ -1,5 +1,6 @@
 import type { ClusterAccess } from "../../../bootstrap/core/host/operation.ts";
 import type { RemovalRequest } from "../../../bootstrap/nodes/workers/remove-worker.ts";
+import type { HostFacts } from "../../../clusters/facts.ts";
 import { type Problem, ProblemsError } from "../../../internal/errors.ts";
 import { withClusterLease } from "./cluster-lease.ts";
 import { accessBeforeUpdate } from "./replaced-hosts.ts";
@@ -81,10 +82,14 @@ function withJoinedWorkers(
 }
 
 /**
- * Fails if pods would block an upgrade's drains. Only ClusterHosts knows the drain policies of all nodes, and it runs
+ * Fails if pods would block an upgrade's drains, or a kubelet is too old. Only ClusterHosts knows the drain policies of all nodes, and it runs
  * first.
  */
-export async function checkUpgradeDrains(call: Call, inputs: ClusterHostsInputs): Promise<void> {
+export async function checkUpgradeDrains(
+  call: Call,
+  inputs: ClusterHostsInputs,
+  facts: Readonly<Record<string, HostFacts>>,
+): Promise<void> {
   const access = await createAdminAccess(call, inputs);
   if (access === undefined) return;
   const policies = Object.fromEntries(
@@ -93,10 +98,15 @@ export async function checkUpgradeDrains(call: Call, inputs: ClusterHostsInputs)
       inputs.leaving?.[name]?.drain ?? {},
     ]),
   );
+  const kubelets = Object.entries(inputs.hosts).flatMap(([name, { nodeName }]) => {
+    const version = facts[name]?.owner?.kubernetes;
+    return version === undefined ? [] : [[nodeName, version] as const];
+  });
   await call.backend.bootstrap.checkDrains(call.operation, {
     cluster: clusterOrPlaceholder(inputs.cluster),
     access,
     policies,
+    kubelets: Object.fromEntries(kubelets),
     updatesApps: true,
   });
 }

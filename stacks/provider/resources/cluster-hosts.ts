@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
 import { destinationName } from "../../../bootstrap/control-plane/backup/destinations.ts";
+import type { InspectHosts } from "../../../bootstrap/core/host/operation.ts";
 import { howToRejoin } from "../../../bootstrap/inspection/preflight/check-owner.ts";
 import { resetCommand } from "../../../bootstrap/nodes/reset/reset-command.ts";
 import type { Cluster } from "../../../clusters/cluster.ts";
@@ -112,14 +113,18 @@ export const clusterHosts: Resource<ClusterHostsInputs, ClusterHostsOutputs> = {
     await checkNetworkChange(call, inputs, prior.lastCompleted.cluster.network);
     // A host may have got more memory since its facts were recorded.
     const small = hostsWithoutRoom(inputs, recorded, prior.lastCompleted);
+    // A restore needs every host.
+    const unchanged = inputs.restored === undefined ? unchangedHosts(inputs, prior) : [];
     const facts = await inspect(call, inputs, [...new Set([...hostsToRead(call, inputs, prior), ...small])], {
       recorded,
-      // An upgrade or a restore needs every host.
-      reconfigured: isNewVersion || inputs.restored !== undefined ? [] : unchangedHosts(inputs, prior),
+      reconfigured: isNewVersion ? [] : unchanged,
+      // An upgrade needs every control plane host.
+      maySilent: unchanged.filter((name) => inputs.hosts[name]?.role === "worker"),
     });
     requireControllerRoom(inputs, facts, prior.lastCompleted);
     await refuseUnplacedAddOns(call, inputs);
-    if (isNewVersion && inputs.restored === undefined) await checkUpgradeDrains(call, inputs);
+    if (isNewVersion && inputs.restored === undefined)
+      await checkUpgradeDrains(call, inputs, { ...recorded, ...facts });
     if (call.operation.preview) await previewWorkerRemovals(call, inputs, prior.inputs);
     const known = Object.entries({ ...recorded, ...facts }).filter(([name]) => name in inputs.hosts);
     const { kubernetes } = inputs.cluster;
@@ -277,8 +282,11 @@ async function inspect(
   names: readonly string[],
   {
     recorded = {},
-    reconfigured = [],
-  }: { recorded?: ClusterHostsOutputs["facts"]; reconfigured?: readonly string[] },
+    ...skippable
+  }: { recorded?: ClusterHostsOutputs["facts"] } & Pick<
+    Parameters<InspectHosts>[1],
+    "reconfigured" | "maySilent"
+  >,
 ): Promise<Readonly<Record<string, HostFacts>>> {
   if (names.length === 0) return {};
   const known = Object.entries(recorded).filter(([name]) => name in inputs.hosts && !names.includes(name));
@@ -290,7 +298,7 @@ async function inspect(
     declared,
     joining: inputs.joining ?? [],
     known: Object.fromEntries(known),
-    reconfigured,
+    ...skippable,
     ...(inputs.restored !== undefined && { isRestore: true }),
   });
 }

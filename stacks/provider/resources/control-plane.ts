@@ -21,6 +21,7 @@ import { type ControlPlaneRequest, operationsOf, requestOf } from "../cluster-ru
 import { hostClusterSchema, isHostClusterAccess } from "../cluster-rules/host-cluster.ts";
 import { previewsStart, startedHosts } from "../hosts/hosts.ts";
 import { recordingJoins } from "../cluster-rules/joins.ts";
+import { possibleInputs } from "../core/prior.ts";
 import type { Call, Resource } from "../core/resource.ts";
 import {
   anyObject,
@@ -60,12 +61,14 @@ export const controlPlane: Resource<ControlPlaneInputs, ControlPlaneOutputs> = {
       isHostClusterAccess(parts) ||
       (ignoredInputs.has(String(parts[0])) && !getsRecoveryKey(parts, kind)) ||
       isRestoreFinished(parts, kind) ||
-      isGenerationRemoved(parts, kind),
+      isGenerationRemoved(parts, kind) ||
+      asksForNoRepair(parts, kind),
     replaces: (parts) => parts[0] === "clusterId",
   },
   inputs: resourceInputs(
     { cluster: clusterSchema, hosts: hostsSchema, clusterId: nonEmptyText, identity: anyObject },
     {
+      generations: anyObject,
       ahead: record(anyText, hostSchema),
       drain: drainPolicySchema,
       hostDrains: record(anyText, drainPolicySchema),
@@ -84,6 +87,7 @@ export const controlPlane: Resource<ControlPlaneInputs, ControlPlaneOutputs> = {
   },
   async update(call, inputs, prior) {
     if (previewsStart(call, startedHosts(inputs.hosts, prior.inputs.hosts))) return {};
+    warnOfFirstGenerations(call, inputs, prior);
     const request = await requestOf(call, inputs, prior);
     const kubeconfig = await usableKubeconfig(inputs, prior);
     const changed = await recordingJoins(
@@ -137,6 +141,23 @@ async function withLease(
   // A restore replaces the Lease with the snapshot's, which looks like a takeover. The hosts' locks keep other runs out meanwhile.
   if (!call.operation.preview) await call.backend.leases.release(clusterId);
   return call;
+}
+
+/** The state of an earlier release has no `generations`, and removing a host's `generation` leaves it as it is. */
+function asksForNoRepair(parts: Change["parts"], kind: Change["kind"]): boolean {
+  return parts[0] === "generations" && (kind === "delete" || (kind === "add" && parts.length === 1));
+}
+
+function warnOfFirstGenerations(
+  { warn }: Call,
+  { generations = {} }: ControlPlaneInputs,
+  prior: PriorControlPlane,
+): void {
+  if (possibleInputs(prior).some((each) => each.generations !== undefined)) return;
+  for (const host of Object.keys(generations))
+    warn(
+      `${host}: this run only records its generation, which earlier releases of keelson ignored. To repair the host, change it again afterwards`,
+    );
 }
 
 /** A new recovery key needs an update, because the hosts add its envelope to their snapshots. */

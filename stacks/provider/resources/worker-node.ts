@@ -1,6 +1,8 @@
+import { isDeepStrictEqual } from "node:util";
 import { unlessDeferred } from "../../../bootstrap/core/host/defer.ts";
-import type { PendingWork, WorkerRequest } from "../../../bootstrap/core/host/operation.ts";
+import type { Operation, PendingWork, WorkerRequest } from "../../../bootstrap/core/host/operation.ts";
 import type { HeldCluster } from "../../../bootstrap/core/lease/run-leases.ts";
+import { joinsOf } from "../../../bootstrap/nodes/drain/joins.ts";
 import type { RemovalRequest } from "../../../bootstrap/nodes/workers/remove-worker.ts";
 import type { Cluster } from "../../../clusters/cluster.ts";
 import { pickDefined } from "../../../internal/validation/pick-defined.ts";
@@ -27,7 +29,8 @@ import {
 } from "../hosts/hosts.ts";
 import { checkedItself, type Joining, recordingJoins } from "../cluster-rules/joins.ts";
 import { ownsMachine } from "../hosts/machine-owner.ts";
-import type { Call, Drifting, Resource } from "../core/resource.ts";
+import { hasFailedChange } from "../cluster-rules/outages.ts";
+import { anyResource, type Call, type Drifting, type Resource } from "../core/resource.ts";
 import {
   clusterSchema,
   drainPolicySchema,
@@ -151,18 +154,26 @@ export const workerNode: Resource<WorkerNodeInputs, WorkerNodeOutputs> = {
     const { host } = prior.lastCompleted;
     // Without a revision, later reads log in to the host, because its Node does not show all that it has missed.
     let outputs: Partial<WorkerNodeOutputs> = { pending: [], revision: "" };
-    await unlessDeferred(call.operation, inputs.name, async (operation) => {
+    const maySkip = call.operation.onDeferred !== undefined && started.length === 0 && wasDown(prior.outputs);
+    const isRetry = call.operation.isRetry === true || (maySkip && hasNoCure(prior.outputs));
+    const work = async (operation: Operation): Promise<void> => {
       outputs = await recordingJoins({ ...call, operation }, prior.outputs, (watched) =>
         apply(watched, inputs, host),
       );
-    });
+    };
+    if (!(await unlessDeferred({ ...call.operation, isRetry }, inputs.name, work, maySkip)))
+      goOnWithout(call, inputs);
     return outputs;
   },
-  async read(call, { inputs, outputs }) {
+  async read(call, prior) {
+    const { inputs, outputs } = prior;
     const origin = (outputs.artifacts ?? inputs.artifacts)?.origin;
     const isCurrent = origin !== undefined && outputs.revision === (await revisionOf(call, inputs, origin));
     // The Node does not show what an earlier refresh has found either.
     const pending = await readPending(call, inputs, !isCurrent || (outputs.pending ?? []).length > 0);
+    // The other workers of its pool may be upgraded before its own update begins.
+    const isDown = pending === undefined || wasDown({ ...outputs, pending });
+    if (isDown && !hasFailedChange(anyResource(workerNode), prior)) goOnWithout(call, inputs);
     if (pending === undefined) return "unchanged";
     return pending.length === 0 ? await upToDate(call, inputs) : { pending };
   },
@@ -182,6 +193,22 @@ export const workerNode: Resource<WorkerNodeInputs, WorkerNodeOutputs> = {
     await (isDeclared ? remove() : deleteUnlessGone(call, deletion, remove));
   },
 };
+
+/** Whether the read before the run found the Node not Ready or a service stopped. A worker that has never joined is new. */
+function wasDown({ pending = [], joined, revision }: Partial<WorkerNodeOutputs>): boolean {
+  return (
+    (joined ?? revision) !== undefined && pending.some(({ kind }) => kind === "wait" || kind === "start")
+  );
+}
+
+/** Whether an update can only wait, or start a service that the update which deferred the worker has started too. */
+function hasNoCure({ pending = [], revision }: Partial<WorkerNodeOutputs>): boolean {
+  return pending.every(({ kind }) => kind === "wait" || (kind === "start" && revision === ""));
+}
+
+function goOnWithout({ operation }: Call, { clusterId = "", host }: WorkerNodeInputs): void {
+  joinsOf(operation, clusterId).defer(host.nodeName);
+}
 
 /** A plain update trusts a Node that is as wanted, and so needs no login. A refresh reads the host too. */
 async function readPending(
@@ -262,7 +289,18 @@ async function removalOf(
     deletesMachine: ownsMachine(inputs.host),
     hasSuccessor: successor?.host.nodeName === inputs.host.nodeName,
     isReplaced: successor !== undefined,
+    isRepaired: successor !== undefined && isRepair(inputs, successor),
   };
+}
+
+/** Whether a worker is replaced for its `generation` alone, and so joins the same cluster again from the same machine. */
+function isRepair(before: WorkerNodeInputs, after: WorkerNodeInputs): boolean {
+  const machineOf = ({ clusterId, host, generation }: WorkerNodeInputs): unknown => {
+    // The ID of a machine with `createdBy` ends with its generation.
+    const id = generation === undefined ? host.machineId : host.machineId?.slice(0, -`/${generation}`.length);
+    return [clusterId, host.nodeName, host.nodeAddress, host.providerId, id];
+  };
+  return before.generation !== after.generation && isDeepStrictEqual(machineOf(before), machineOf(after));
 }
 
 /** A removal gets the inputs of an earlier run, whose credentials this run may have replaced. */

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { mkdtemp, readFile, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import { KillableRun } from "../../support/clusters/killable-run.ts";
 import { HaScenario } from "../../support/clusters/ha-scenario.ts";
@@ -10,9 +10,21 @@ import { defaultKubernetes } from "../../../clusters/kubernetes-versions.ts";
 import { skipWithoutLocalMachines } from "../../support/harness/skip.ts";
 import { type Disruptions, watchUpgrade } from "../../support/clusters/upgrade-watch.ts";
 import { skipPreview } from "../../support/engine/skip-preview.ts";
+import type { Settings } from "../../e2e/programs/ha/index.ts";
+import { localVolumeApp } from "../../support/clusters/local-volume-app.ts";
+import { upAsPreviewed } from "../../support/engine/up-as-previewed.ts";
+import { eventually } from "../../support/platform/gateway-requests.ts";
 
 const kubectl = "kubectl --kubeconfig /etc/kubernetes/admin.conf";
 const workers = ["w1", "w2"];
+
+/** As after a power cut that the disk did not survive intact. keelson's marker stays. */
+const damageEtcd = `systemctl stop kubelet
+for c in $(ctr -n k8s.io containers ls -q 'labels."io.kubernetes.container.name"==etcd'); do
+ctr -n k8s.io tasks kill --signal KILL $c 2>/dev/null; done
+while pidof etcd; do sleep 1; done
+dd if=/dev/urandom of=/var/lib/etcd/member/snap/db bs=4096 count=64 conv=notrunc
+systemctl start kubelet`;
 
 /** The changes in which a run is killed, in their order, and how many milliseconds into each. */
 const deaths = [
@@ -112,5 +124,121 @@ describe("the upgrade of three control plane hosts and two workers with an app, 
     console.log(`${app.asked} requests, ${looks} looks at budgets`);
     assert.deepEqual({ failures: app.failures, violations }, { failures: [], violations: [] });
     assert.ok(app.asked > 100 && looks > 20);
+  });
+
+  describe("and then its broken hosts", () => {
+    const newest = "1.37.3";
+    const note = "/var/lib/keelson-storage/notes/note";
+    const snapshot = "/var/lib/keelson/backups/copied-here";
+    const generations: Record<string, number> = {};
+
+    function settings(): Settings {
+      const hosts = (...names: readonly string[]) =>
+        Object.fromEntries(
+          names.map((name) => [
+            name,
+            { ...story.stack.host(name), ...(generations[name] && { generation: generations[name] }) },
+          ]),
+        );
+      const usual = story.settings();
+      return {
+        ...usual,
+        controlPlane: { ...usual.controlPlane, hosts: hosts("cp1", "cp2", "cp3") },
+        pools: { general: { hosts: hosts(...workers) } },
+      };
+    }
+
+    /** Runs a pod on the node, with a local volume that holds a note. */
+    async function keepNoteOn(node: string): Promise<void> {
+      await story.stack.runner(node).write(note, "kept\n");
+      await story.stack
+        .runner("cp1")
+        .write("/root/notes.json", JSON.stringify(localVolumeApp(node, dirname(note))));
+      await ask("apply -f /root/notes.json");
+      await ask(`wait --for=condition=Available deployment/notes-${node} --timeout=180s`);
+    }
+
+    const doctor = async (): Promise<string> =>
+      (await story.stack.keelson(["doctor", "--timeout", "120"], settings())).output;
+    const waitUntilLost = (node: string) =>
+      ask(`wait --for=condition=Ready=Unknown node/${node} --timeout=180s`);
+
+    it("let a hotfix through while one etcd member is damaged, and doctor advises the repair", async () => {
+      for (const node of ["cp2", "w1"]) await keepNoteOn(node);
+      await story.stack.runner("cp2").write(snapshot, "kept\n");
+      await story.stack.run("cp2", damageEtcd);
+      await waitUntilLost("cp2");
+
+      const { output } = await story.release("hotfix", "deploy beside a damaged member");
+
+      assert.match(output, /cp2: its changes stay pending/);
+      assert.match(await ask("-n demo get pods -o jsonpath={..env}"), /hotfix/);
+      assert.match(
+        await doctor(),
+        /cp2[^]*etcd is (crash-looping|not running)[^]*change the host's `generation`/,
+      );
+    });
+
+    it("are not repaired at the cost of the quorum", async () => {
+      generations["cp1"] = 2;
+
+      const { exitCode, output } = await story.stack.pulumi(["up", "--yes"], settings());
+
+      delete generations["cp1"];
+      assert.notEqual(exitCode, 0);
+      assert.match(output, /Cannot repair "cp1": only 1 of 3 etcd members would be left running/);
+    });
+
+    for (const node of ["cp2", "w1"]) {
+      it(`are repaired as previewed, and ${node} keeps its local volume`, async () => {
+        generations[node] = 2;
+
+        const intents = await upAsPreviewed(story.stack, settings());
+
+        assert.ok(intents.includes(`${node}: reset the host, and keep its local volumes and snapshots`));
+        await ask(`wait --for=condition=Available deployment/notes-${node} --timeout=300s`);
+        const mounted = "/var/lib/kubelet/pods/*/volumes/kubernetes.io~local-volume/*/note";
+        await eventually(async () => {
+          assert.equal(await story.stack.run(node, `cat ${mounted} | uniq`), "kept\n");
+        }, 120);
+        assert.equal(
+          await story.stack.run("cp2", `cat ${snapshot} && ${kubectl} get --raw /readyz`),
+          "kept\nok",
+        );
+        await story.stack.up(settings(), "--expect-no-changes");
+      });
+    }
+
+    it("hold up no upgrade as workers, and get it when they are back", async () => {
+      await story.stack.powerOff("w2");
+      await waitUntilLost("w2");
+      story.kubernetes = newest;
+      const versions = async () =>
+        (await ask("get nodes -o jsonpath={..kubeletVersion}")).replaceAll("v", "").split(" ");
+
+      const { output } = await story.stack.up(settings());
+
+      assert.match(output, /w2: its changes stay pending/);
+      assert.deepEqual(await versions(), [newest, newest, newest, newest, defaultKubernetes]);
+      assert.notEqual((await story.stack.pulumi(["preview", "--expect-no-changes"], settings())).exitCode, 0);
+      assert.match(await doctor(), /the last update has skipped it/);
+
+      await story.stack.powerOn("w2");
+      await story.stack.up(settings());
+
+      assert.deepEqual(
+        await versions(),
+        Array.from({ length: 5 }, () => newest),
+      );
+    });
+
+    it("keep only the last two versions' images pinned", async () => {
+      const pinned = `ctr -n k8s.io images list -q 'labels."io.cri-containerd.pinned"==pinned'`;
+
+      for (const node of ["cp1", "w2"]) {
+        const tags = (await story.stack.run(node, pinned)).match(/(?<=kube-proxy:v).*/g);
+        assert.deepEqual(tags?.toSorted(), [defaultKubernetes, newest]);
+      }
+    });
   });
 });

@@ -129,14 +129,13 @@ describe("a cluster that drifts", function () {
     }
   });
 
-  it("refuses a reinstalled worker until the program has its new host key, then rejoins it", async () => {
+  it("skips a reinstalled worker until the program has its new host key, then rejoins it", async () => {
     const before = three();
     await stack.reinstall("w2");
+    await stack.run("cp1", `${kubectl} wait --for=condition=Ready=Unknown node/w2 --timeout=180s`);
 
-    assert.ok((await found(before)).includes("w2: check the host again: its SSH host key changed"));
-    const { exitCode, output } = await stack.pulumi(["up", "--yes"], before);
-    assert.notEqual(exitCode, 0);
-    assert.match(output, /KEELSON_HOST_KEY_CHANGED/);
+    const { output } = await stack.up(before);
+    assert.match(output, /w2: its changes stay pending: [^]*KEELSON_HOST_KEY_CHANGED/);
 
     const intents = await upAsPreviewed(stack, three());
     assert.ok(intents.includes("w2: join the cluster with kubeadm"), intents.join("\n"));
@@ -160,7 +159,10 @@ describe("a cluster that drifts", function () {
   it("recreates a worker, and removes another worker and two control plane hosts, as previewed", async () => {
     const again = cluster(["cp1", "cp2", "cp3"], ["w1", "w2"], { w1: { generation: 2 } });
     const replaced = await upAsPreviewed(stack, again);
-    assert.ok(replaced.includes("w1: reset the host"), replaced.join("\n"));
+    assert.ok(
+      replaced.includes("w1: reset the host, and keep its local volumes and snapshots"),
+      replaced.join("\n"),
+    );
 
     const last = cluster(["cp1"], ["w1"], { w1: { generation: 2 } });
     const removed = await upAsPreviewed(stack, last);

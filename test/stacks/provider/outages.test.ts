@@ -98,18 +98,21 @@ describe("an unreachable host or cluster", () => {
       assert.deepEqual(await pendingAfterUpdate("WorkerNode", failed), ["unread"]);
     });
 
-    const transitions = {
-      "an upgrade": { kubernetes: "1.36.3" },
-      "a change of the endpoint's mode": { endpoint: { mode: "external", host: "api.example", port: 6443 } },
-    };
-    for (const [title, change] of Object.entries(transitions)) {
-      it(`fails ${title}`, async () => {
-        const inputs = { ...worker(), cluster: { ...(worker()["cluster"] as ValueRecord), ...change } };
+    it("keeps its upgrade pending", async () => {
+      const inputs = { ...worker(), cluster: controlPlane("1.36.3")["cluster"]! };
 
-        await assert.rejects(harness.update("WorkerNode", state, inputs, true), /Cannot reach/);
-        await assert.rejects(harness.update("WorkerNode", state, inputs), /Cannot reach/);
-      });
-    }
+      await harness.update("WorkerNode", state, inputs, true);
+
+      assert.deepEqual(await pendingAfterUpdate("WorkerNode", state, inputs), ["unread"]);
+    });
+
+    it("fails a change of the endpoint's mode", async () => {
+      const endpoint = { mode: "external", host: "api.example", port: 6443 };
+      const inputs = { ...worker(), cluster: { ...(worker()["cluster"] as ValueRecord), endpoint } };
+
+      await assert.rejects(harness.update("WorkerNode", state, inputs, true), /Cannot reach/);
+      await assert.rejects(harness.update("WorkerNode", state, inputs), /Cannot reach/);
+    });
 
     it("waits briefly once the same repair has timed out, and names the command that skips it", async () => {
       const retries: unknown[] = [];
@@ -186,17 +189,20 @@ describe("an unreachable host or cluster", () => {
     assert.ok(harness.world.changes.includes("w1: join"));
   });
 
-  it("passes the preview of an upgrade only if the run also changes sshFrom", async () => {
-    const behind = (sshFrom: string, kubernetes: string): ValueRecord => ({
+  it("passes the preview of a new endpoint only if the run also changes sshFrom", async () => {
+    const behind = (sshFrom: string, mode: string): ValueRecord => ({
       ...worker({ connection: { address: "10.0.0.21", sshFrom } }),
-      cluster: controlPlane(kubernetes)["cluster"]!,
+      cluster: {
+        ...(controlPlane()["cluster"] as ValueRecord),
+        endpoint: { mode, host: "10.0.0.11", port: 6443 },
+      },
     });
-    const state = await unread("WorkerNode", behind("203.0.113.7/32", "1.35.4"));
+    const state = await unread("WorkerNode", behind("203.0.113.7/32", "address"));
     failWith(new KeelsonError("KEELSON_HOST_UNREACHABLE", "Cannot reach 10.0.0.21:22"));
 
-    await harness.update("WorkerNode", state, behind("198.51.100.9/32", "1.36.8"), true);
+    await harness.update("WorkerNode", state, behind("198.51.100.9/32", "external"), true);
     await assert.rejects(
-      harness.update("WorkerNode", state, behind("203.0.113.7/32", "1.36.8"), true),
+      harness.update("WorkerNode", state, behind("203.0.113.7/32", "external"), true),
       /Cannot reach/,
     );
   });

@@ -2,6 +2,7 @@ import { setImmediate as turn } from "node:timers/promises";
 import type { ClusterApi } from "../../../bootstrap/core/api/cluster-api.ts";
 import { caHash, createIdentity } from "../../../bootstrap/security/identity/identity.ts";
 import { paths } from "../../../bootstrap/core/host/paths.ts";
+import type { ControlPlaneRequest } from "../../../bootstrap/control-plane/lifecycle/context.ts";
 import { reconcileControlPlane } from "../../../bootstrap/control-plane/lifecycle/reconcile.ts";
 import { reconcileInStages } from "../../../bootstrap/control-plane/lifecycle/security-stages.ts";
 import type { Operation, ReachableHost, Restore } from "../../../bootstrap/core/host/operation.ts";
@@ -14,6 +15,7 @@ import type { ComponentKey, ControlPlaneSettings } from "../../../clusters/setti
 import type { Hardening } from "../../../clusters/settings/hardening.ts";
 import { KeelsonError } from "../../../internal/errors.ts";
 import type { KubeClient, KubeRequest } from "../../../internal/kube/client.ts";
+import { pickDefined } from "../../../internal/validation/pick-defined.ts";
 import { blankView, bundle, cluster, clusterHost, identity } from "./bootstrap.ts";
 import { fakePool } from "../ssh/fake-runner.ts";
 import { SimulatedEtcd } from "./simulated-etcd.ts";
@@ -30,6 +32,10 @@ class Died extends Error {
 export class SimulatedControlPlane {
   readonly hosts: Map<string, SimulatedHost>;
   readonly dead = new Set<string>();
+  /** The hosts whose Nodes stay NotReady. */
+  readonly notReady = new Set<string>();
+  /** The errors with which hosts respond when their facts are gathered. */
+  readonly unreadable = new Map<string, Error>();
   /** Hosts that are unreachable the next time facts are gathered, as if booting, and reachable afterwards. */
   readonly late = new Set<string>();
   /** How many of the next etcdctl calls get no response, as while etcd starts after a boot. */
@@ -123,6 +129,11 @@ export class SimulatedControlPlane {
     }
   }
 
+  /** The providers with which the running API servers write Secrets. */
+  secretProviders(): readonly string[] {
+    return [...new Set([...this.#servers().values()].flatMap((providers) => providers.slice(0, 1)))];
+  }
+
   get clusterId(): string {
     return this.#identity.clusterId;
   }
@@ -154,13 +165,14 @@ export class SimulatedControlPlane {
       allowNewCluster = false,
       restore,
       ...changes
-    }: Partial<Operation> & {
-      readonly allowNewCluster?: boolean;
-      readonly restore?: Restore;
-      readonly dieAfter?: number;
-      readonly dieAt?: string;
-      readonly ahead?: readonly string[];
-    } = {},
+    }: Partial<Operation> &
+      Pick<ControlPlaneRequest, "established" | "repairs" | "generations"> & {
+        readonly allowNewCluster?: boolean;
+        readonly restore?: Restore;
+        readonly dieAfter?: number;
+        readonly dieAt?: string;
+        readonly ahead?: readonly string[];
+      } = {},
   ): Promise<readonly string[]> {
     this.#steps = dieAfter;
     this.#dieAt = dieAt;
@@ -191,6 +203,7 @@ export class SimulatedControlPlane {
       exists,
       allowNewCluster,
       ...(restore && { restore }),
+      ...pickDefined(changes, ["established", "repairs", "generations"]),
       ...(ahead && { ahead: ahead.map(toWorker) }),
     };
     const access = {
@@ -254,6 +267,8 @@ export class SimulatedControlPlane {
     if (this.dead.has(name) || this.late.delete(name)) {
       return Promise.reject(new KeelsonError("KEELSON_HOST_UNREACHABLE", `Cannot reach ${name}: it is off`));
     }
+    const failure = this.unreadable.get(name);
+    if (failure) return Promise.reject(failure);
     const { facts } = this.host(name);
     const holdsAuthority = facts.files[`${paths.pki}/ca.crt`] !== undefined;
     const authority = holdsAuthority ? { caSha256: caHash(this.#identity.ca.certificate) } : {};
@@ -302,7 +317,7 @@ export class SimulatedControlPlane {
     return {
       node: async (name) => {
         const node = await nodeOf(name).node(name);
-        return node && this.dead.has(name) ? { ...node, ready: false } : node;
+        return node && (this.dead.has(name) || this.notReady.has(name)) ? { ...node, ready: false } : node;
       },
       leaseRenewal: (name) => nodeOf(name).leaseRenewal(name),
       kubeletConfig: (name) => nodeOf(name).kubeletConfig(name),

@@ -3,7 +3,7 @@ import fc from "fast-check";
 import { blankFacts } from "../../../../bootstrap/inspection/facts/blank.ts";
 import { checkHost, checkAcrossHosts } from "../../../../bootstrap/inspection/preflight/check-host.ts";
 import type { PreflightInput } from "../../../../bootstrap/inspection/preflight/input.ts";
-import { afterReset } from "../../../../bootstrap/nodes/workers/after-reset.ts";
+import { afterReset } from "../../../../bootstrap/nodes/reset/after-reset.ts";
 import type { HostFacts } from "../../../../clusters/facts.ts";
 import { cluster, clusterHost, identity } from "../../../support/bootstrap/bootstrap.ts";
 

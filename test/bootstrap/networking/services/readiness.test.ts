@@ -1,5 +1,9 @@
 import assert from "node:assert/strict";
-import { unreadyWorkloads, diagnoseWorkloads } from "../../../../bootstrap/networking/services/readiness.ts";
+import {
+  unreadyWorkloads,
+  diagnoseWorkloads,
+  lostOrDeferred,
+} from "../../../../bootstrap/networking/services/readiness.ts";
 import { kubeClient } from "../../../../internal/kube/client.ts";
 import { startApiServer } from "../../../support/kube/api-server.ts";
 
@@ -14,9 +18,11 @@ interface Seen {
   readonly nodes: readonly ("True" | "False" | "Unknown")[];
   readonly ready: number;
   readonly updated?: number;
+  /** The node that was unhealthy before the run. */
+  readonly deferred?: string;
 }
 
-async function isClosed({ nodes, ready, updated = nodes.length }: Seen): Promise<boolean> {
+async function isClosed({ nodes, ready, updated = nodes.length, deferred }: Seen): Promise<boolean> {
   const status = {
     observedGeneration: 1,
     desiredNumberScheduled: nodes.length,
@@ -32,7 +38,8 @@ async function isClosed({ nodes, ready, updated = nodes.length }: Seen): Promise
   }));
   const client = await kubeClient({ kubeconfig: server.kubeconfig });
   try {
-    return (await unreadyWorkloads(client, [gate], new AbortController().signal)).length > 0;
+    const isLeftOut = lostOrDeferred({ isDeferred: (name) => name === deferred });
+    return (await unreadyWorkloads(client, [gate], new AbortController().signal, isLeftOut)).length > 0;
   } finally {
     client.close();
     await server.stop();
@@ -47,6 +54,12 @@ describe("the readiness of the system services", () => {
       true,
       { nodes: ["True", "False"], ready: 1 },
     ],
+    [
+      "does not wait for one that was down before the run",
+      false,
+      { nodes: ["True", "False"], ready: 1, deferred: "w1" },
+    ],
+    ["waits for that node once it is Ready", true, { nodes: ["True", "True"], ready: 1, deferred: "w1" }],
     ["does not wait for a node that is unreachable", false, { nodes: ["True", "Unknown"], ready: 1 }],
     ["waits for the others beside such a node", true, { nodes: ["True", "False", "Unknown"], ready: 1 }],
     ["waits for pods that are out of date", true, { nodes: ["True", "True"], ready: 2, updated: 1 }],

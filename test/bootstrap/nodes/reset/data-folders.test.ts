@@ -51,6 +51,22 @@ describe("the reset of a host whose data folders are links and mounts", () => {
     assert.equal(host.run(`readlink ${paths.kubelet} ${paths.state}`), "../data disk\n../data disk\n");
   });
 
+  it("keeps volumes, snapshots and former etcd data for a repair, and the host then counts as new", () => {
+    const kept = [
+      `${paths.etcdData}/keelson-former/snap/db`,
+      `${paths.volumes}/pvc-1/data`,
+      `${paths.state}/backups/20270105T080000Z.backup`,
+    ];
+    host.write([...kept, paths.etcdMark, paths.sums, `${paths.importedArchives}/1`, paths.kubeletConfig]);
+
+    host.run(resetScript("controlPlane", true));
+    assert.deepEqual(leftovers(host.gatherFacts(), "controlPlane"), [paths.state]);
+    host.run(releaseScript());
+
+    assert.deepEqual(files(), kept);
+    assert.equal(host.gatherFacts().kubernetes.former, undefined);
+  });
+
   it("unmounts pods' volumes behind a link, deletes nothing in one that stays, and keeps the owner record", () => {
     const volume = `/var/data/kubelet/pods/${pod}/volumes/kubernetes.io~local-volume/data`;
     host.write([`${volume}/precious`, "/var/data/kubelet/pki/kubelet.key"]);

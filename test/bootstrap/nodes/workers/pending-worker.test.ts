@@ -119,6 +119,26 @@ describe("pendingWorker", () => {
     assert.match(said.join(), /has 300 MiB free .*Delete files/);
   });
 
+  it("defers a host that cannot be read, whatever the error, if its Node is down", async () => {
+    const node = wanted();
+    api.nodes.set("w1", {
+      ...node,
+      status: { ...node.status, conditions: [{ type: "Ready", status: "Unknown" }] },
+    });
+    host.when([
+      "sh -s",
+      () => {
+        throw new KeelsonError("KEELSON_COMMAND_FAILED", "Cannot run sh: Input/output error");
+      },
+    ]);
+    const said: string[] = [];
+
+    assert.equal(await read(undefined, { onDeferred: ({ message }) => said.push(message) }), undefined);
+    assert.match(said.join(), /stay pending: .*Input\/output error/);
+    api.nodes.set("w1", wanted({}));
+    await assert.rejects(read(undefined, { onDeferred: () => undefined }), /Input\/output error/);
+  });
+
   it("checks the host when a label is missing", async () => {
     api.nodes.set("w1", wanted({}));
     host.when([

@@ -173,6 +173,54 @@ describe("removeWorker", () => {
     });
   }
 
+  describe("for a repair", () => {
+    const repair = { hasSuccessor: true, isReplaced: true, isRepaired: true };
+
+    async function beginWith(spec: object, state = "present"): Promise<void> {
+      await begin([node(), fakeNode("w2")]);
+      const volumes = [{ name: "data", persistentVolumeClaim: { claimName: "data" } }];
+      const database = { ...fakePod("db", "w1"), spec: { nodeName: "w1", volumes } };
+      api.pods.set("db", database);
+      api.lists["persistentvolumes"] = [fakeVolume("data", "w1", spec)];
+      const run = host.run.bind(host);
+      host.run = async (command, options) => {
+        const result = await run(command, options);
+        const isProbe = typeof options?.stdin === "string" && options.stdin.includes("volume-folders.sh");
+        return isProbe ? { ...result, stdout: state } : result;
+      };
+    }
+
+    it("evicts the pod of a local volume, and keeps the volume", async () => {
+      await beginWith({});
+
+      const { left, intents } = await remove(repair);
+
+      assert.match(intents[0] ?? "", /evict 2 pods/);
+      assert.deepEqual([left, intents[1]], [[], "reset the host, and keep its local volumes and snapshots"]);
+    });
+
+    const atRisk = {
+      "is gone from the host": () => beginWith({}, "missing"),
+      "cannot be found": () => beginWith({}, "unknown"),
+      "is in a folder that the reset empties": () =>
+        beginWith({ local: { path: "/var/lib/x/../kubelet/db" } }),
+      "is behind a link to such a folder": async () => {
+        await beginWith({});
+        facts["resolvedFolders"] = "/data shared used /var/lib/containerd/data";
+      },
+      "belongs to a CSI driver": () => beginWith({ local: undefined, csi: { driver: "topolvm.io" } }),
+    };
+    for (const [what, prepare] of Object.entries(atRisk)) {
+      it(`refuses a volume that ${what}`, async () => {
+        await prepare();
+
+        await assert.rejects(remove(repair), /PersistentVolume "pv-data"/);
+
+        assert.deepEqual([api.changes, wasReset()], [[], false]);
+      });
+    }
+  });
+
   it("says how to keep the volumes of a cloud's pool that was renamed", async () => {
     await begin([node()]);
     api.lists["persistentvolumes"] = [fakeVolume("data", "w1")];

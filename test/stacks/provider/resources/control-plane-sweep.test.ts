@@ -45,6 +45,7 @@ const edits: Record<keyof ControlPlaneInputs, readonly [Edit, ...Edit[]]> = {
     ["another host", { hosts: { cp2: three.cp2 } }],
     ["another address", { hosts: { cp1: host("cp1", 12) } }],
   ],
+  generations: [["a repair", { generations: { cp1: 2 } }, { generations: {} }]],
   ahead: [["another node name", { ahead: { w1: host("new", 21) } }, { ahead: { w1: host("old", 21) } }]],
   drain: [["a forced removal", { hosts: base.hosts, drain: forced }, { hosts: three }]],
   hostDrains: [
@@ -99,8 +100,8 @@ describe("a control plane after a failed update", () => {
 
     const { hosts } = reveal(inputs) as ControlPlaneInputs;
     assert.deepEqual(plane.hosts, new Set(Object.values(hosts).map(({ nodeAddress }) => nodeAddress)));
-    // A failed run may leave more nodes, and stores no kubeconfig for its CAs.
-    const history = { leavingNodes: [], keepsFormer: false };
+    // A failed run may leave more nodes, establishes no host, and stores no kubeconfig for its CAs.
+    const history = { leavingNodes: [], keepsFormer: false, established: [] };
     assert.deepEqual({ ...plane.applied, ...history }, { ...expected.applied, ...history });
     assert.partialDeepStrictEqual(plane.applied?.leavingNodes, expected.applied?.leavingNodes);
     assert.deepEqual(plane.outputs, expected.outputs);

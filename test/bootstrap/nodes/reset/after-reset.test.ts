@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { afterReset as predict } from "../../../../bootstrap/nodes/workers/after-reset.ts";
+import { afterReset as predict } from "../../../../bootstrap/nodes/reset/after-reset.ts";
 import { blankFacts } from "../../../../bootstrap/inspection/facts/blank.ts";
 import { forwardText } from "../../../../bootstrap/inspection/facts/firewall.ts";
 import { inhibitDelay } from "../../../../bootstrap/host-config/host-state/inhibit-delay.ts";

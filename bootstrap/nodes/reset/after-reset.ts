@@ -4,14 +4,32 @@ import { rangesOf } from "../../../clusters/settings/dual-stack.ts";
 import { balancerUnit, cloudSetupUnits, networkManagerUnit } from "../../core/host/managed.ts";
 import { withoutRoutesToPods } from "../../inspection/preflight/check-host-gateway.ts";
 import { blankFacts } from "../../inspection/facts/blank.ts";
+import type { Runner } from "../../../internal/ssh/runner.ts";
+import type { HostView } from "../../core/host/view.ts";
+import { checkSpace } from "../../inspection/preflight/check-space.ts";
+import { withFreedSpace } from "./freed-space.ts";
 
-/** Predicts a worker's facts after a reset: packages and kernel settings stay, and backed-up files are restored. Pure. */
+/** Predicts the view of a host after its reset, with the space that this frees if the host is short of it. */
+export async function viewAfterReset<View extends HostView>(
+  view: View,
+  runner: Runner | undefined,
+  signal: AbortSignal,
+): Promise<View> {
+  const reset = { ...view, facts: afterReset(view.facts, view.cluster.network), node: undefined };
+  if (runner === undefined || checkSpace(reset).length === 0) return reset;
+  return { ...reset, facts: await withFreedSpace(runner, reset.facts, signal) };
+}
+
+const components = ["etcd", "kube-apiserver", "kube-controller", "kube-scheduler"];
+
+/** Predicts a host's facts after a reset: packages and kernel settings stay, and backed-up files are restored. Pure. */
 export function afterReset(facts: HostFacts, network: Network): HostFacts {
   const { kubernetes, images } = blankFacts({ name: facts.hostname });
   const { former } = facts.kubernetes;
   const balances = facts.units[balancerUnit.name]?.active === true;
   // A kubelet that is starting or exiting has no name in the facts.
   const stopped = ["kubelet", "", ...(balances ? ["haproxy"] : [])];
+  if (facts.owner?.role === "controlPlane") stopped.push(...components);
   const listening = facts.listening.filter(({ process }) => !stopped.includes(process));
   const registries = Object.entries(facts.registries ?? {}).filter(([, { isOurs }]) => !isOurs);
   const { found = {}, owned = [] } = facts.hostFiles ?? {};
