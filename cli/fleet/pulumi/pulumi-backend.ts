@@ -28,6 +28,7 @@ import { connectRenewing } from "../../stack/renewed-credentials.ts";
 import { debug } from "../../debug.ts";
 import { printToStderr } from "../../stdio.ts";
 import type { EngineRun, EngineStep, SetMessageListener } from "./engine-steps.ts";
+import type { ObjectsOf } from "./one-app-update.ts";
 import { withRunFolder } from "./run-folder.ts";
 import { appsIn, holdersIn } from "../../stack/rollout-places.ts";
 import { lockedSets, outcomeOf, releasesIn, releasesInState, type SetState, setsIn } from "./stack-state.ts";
@@ -170,7 +171,8 @@ export class PulumiFleetBackend implements FleetBackend {
     if (!this.#updates.isOpen) await (await this.rollouts()).assertUnchanged(app);
     await this.#share();
     const running = Object.keys(this.#offers.get(app)?.running ?? {});
-    const { failure, ...times } = await this.#updates.update({ app, turns, upcoming, running });
+    const objectsOf: ObjectsOf = (release) => this.objectsOf(release);
+    const { failure, ...times } = await this.#updates.update({ app, turns, upcoming, running, objectsOf });
     return {
       ...times,
       of: (cluster) => this.#outcome(app, cluster, { wanted: turns[cluster]?.release, failure }),

@@ -7,10 +7,9 @@ import {
   type AppliedSetOutputs,
   waitsForWaves,
 } from "../../../stacks/provider/apps/set-properties.ts";
-import { parseExport } from "../../../stacks/pulumi-internals/stack-export.ts";
+import { type ExportedResource, parseExport } from "../../../stacks/pulumi-internals/stack-export.ts";
 import { parseUrn } from "../../../stacks/pulumi-internals/urn.ts";
 import { keptIn, type PackedReleases } from "../../../stacks/state/set-history.ts";
-import { pickDefined } from "../../../internal/validation/pick-defined.ts";
 
 export const setType = "keelson:index:AppliedSet";
 
@@ -26,13 +25,17 @@ export interface SetState {
 
 /** The AppliedSets in the output of `pulumi stack export`, by `<cluster>/<app>`. */
 export function setsIn(exported: string): ReadonlyMap<string, SetState> {
-  const sets = parseExport(exported, "reveal").resources.filter(
-    (each) => each.type === setType && each.delete !== true,
-  );
+  return setsAmong(parseExport(exported, "reveal").resources);
+}
+
+/** Like `setsIn`, for an export that is parsed already. */
+export function setsAmong(resources: readonly ExportedResource[]): ReadonlyMap<string, SetState> {
+  const sets = resources.filter((each) => each.type === setType && each.delete !== true);
   return new Map(
     sets.map(({ urn, inputs, outputs = {}, dependencies }) => {
-      // The credentials among the inputs may never have been checked against the cluster.
-      const checked = { ...inputs, ...pickDefined(outputs, ["access"]) } as AppliedSetInputs;
+      // The declared credentials may never have been checked against the cluster. Older states have them among the inputs.
+      const access = outputs["access"] ?? outputs["untriedAccess"];
+      const checked = { ...inputs, ...(access !== undefined && { access }) } as AppliedSetInputs;
       return [parseUrn(urn).name, { inputs: checked, outputs, ...(dependencies && { dependencies }) }];
     }),
   );

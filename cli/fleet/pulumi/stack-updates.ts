@@ -7,10 +7,11 @@ import type { PulumiRunner } from "../../../stacks/pulumi-cli/runner.ts";
 import { isReserved } from "../../../stacks/provider/apps/pending-changes.ts";
 import { watchedValue, watchedVariable } from "../../../stacks/provider/backend/watched-clusters.ts";
 import { defaultBulkThreshold, inBulk, suitsBulk, targetsFor } from "./bulk-update.ts";
+import { changesInPlace, type ObjectsOf, unfinishedClusters } from "./one-app-update.ts";
 import { type EngineRun, type EngineStep, runForSteps, type SetMessageListener } from "./engine-steps.ts";
-import { outcomeOf, type SetState, setsIn, setType } from "./stack-state.ts";
+import { outcomeOf, type SetState, setsAmong, setType } from "./stack-state.ts";
 import { partialRun } from "../../../stacks/state/partial-run.ts";
-import { parseExport } from "../../../stacks/pulumi-internals/stack-export.ts";
+import { type ExportedResource, parseExport } from "../../../stacks/pulumi-internals/stack-export.ts";
 import { parseUrn } from "../../../stacks/pulumi-internals/urn.ts";
 
 /** An older update gets no further wave, because the tokens that its program has fetched expire. Those of EKS last 15 minutes. */
@@ -36,6 +37,8 @@ export interface WaveUpdate {
   readonly upcoming: Turns;
   /** The clusters on which the program has found the app. @default - those that the state has by their names */
   readonly running?: readonly string[];
+  /** @default - the update renders all apps */
+  readonly objectsOf?: ObjectsOf;
 }
 
 /** The releases to which `keelson rollback` returns, by cluster. */
@@ -68,6 +71,8 @@ interface OpenUpdate {
   readonly app: string;
   readonly run: RunningUpdate;
   readonly isBulk: boolean;
+  /** Set if it renders and targets only its app: that app's sets before it. */
+  readonly before: readonly SetState[] | undefined;
   /** Whether it moves a set to another namespace. */
   readonly isMoving: boolean;
   /** By the wall clock, which also runs while the computer sleeps. */
@@ -88,7 +93,7 @@ export class StackUpdates {
   readonly #pulumi: OpenPulumi;
   readonly #options: UpdateOptions;
   #sets = new Map<string, SetState>();
-  #exported = "{}";
+  #resources: readonly ExportedResource[] = [];
   /** Whether no update has started since the state was read. */
   #isCurrent = false;
   /** Whether the last preview showed resources besides sets and components. */
@@ -96,6 +101,8 @@ export class StackUpdates {
   #open: OpenUpdate | undefined;
   /** The stack's pending changes, not counting the next wave. Undefined if they are unknown. */
   #pending: readonly EngineStep[] | undefined;
+  /** Whether the last update has succeeded, and has left nothing of the program undone but the waves. */
+  #isSettled = false;
   #lastFailure: UpdateFailure | undefined;
   #isConfined = false;
   /** What each run of the program is told besides its turns. */
@@ -133,8 +140,9 @@ export class StackUpdates {
 
   async readSets(): Promise<ReadonlyMap<string, SetState>> {
     if (!this.#isCurrent) {
-      this.#exported = await this.#pulumi({}).read(["stack", "export", "--show-secrets"]);
-      this.#sets = new Map(setsIn(this.#exported));
+      const exported = await this.#pulumi({}).read(["stack", "export", "--show-secrets"]);
+      this.#resources = parseExport(exported, "reveal").resources;
+      this.#sets = new Map(setsAmong(this.#resources));
     }
     this.#isCurrent = true;
     return this.#sets;
@@ -160,9 +168,7 @@ export class StackUpdates {
     const args = command === "preview" ? [command] : [...up, ...this.#onError(app, turns)];
     this.#isCurrent &&= command === "preview";
     return withRunFolder(async (_, send) => {
-      const only = deletesNothing
-        ? partialRun(parseExport(this.#exported, "omit").resources, [app])
-        : undefined;
+      const only = deletesNothing ? partialRun(this.#resources, [app]) : undefined;
       const request = await send({
         ...this.shared,
         turns: { [app]: turns },
@@ -189,7 +195,7 @@ export class StackUpdates {
       Object.keys(wave.turns).some((name) => sets.get(`${name}/${wave.app}`)?.outputs.applied === undefined);
     const alone = { ...wave, upcoming: {} };
     this.#open = this.#moves(wave.app, { ...wave.upcoming, ...wave.turns })
-      ? this.#start(alone, plannedReleases(alone), false)
+      ? this.#start(alone, plannedReleases(alone), { isBulk: false, isPartial: false })
       : await this.#prepare(endsUpdate ? alone : wave);
     const preparingMs = performance.now() - began;
     return { failure: await this.#apply(this.#open, wave), preparingMs };
@@ -216,7 +222,18 @@ export class StackUpdates {
     // After one ordinary wave, the rest of a large rollout can run in bulk.
     const planned = plannedReleases(isLarge && !isBulk ? { ...wave, upcoming: {} } : wave);
     if (isBulk) await this.#reserve(wave, planned);
-    return this.#start(wave, planned, isBulk);
+    return this.#start(wave, planned, { isBulk, isPartial: await this.#needsOnlyApp(wave) });
+  }
+
+  /** A command's first update brings the whole stack up to date. After it, most releases need only their own app. */
+  async #needsOnlyApp({ app, turns, upcoming, objectsOf }: WaveUpdate): Promise<boolean> {
+    const hasOtherWork = !this.#isSettled || this.#pending?.length !== 0;
+    if (hasOtherWork || objectsOf === undefined || Object.keys(turns).length === 0) return false;
+    return changesInPlace(this.#setsOf(app), { ...upcoming, ...turns }, objectsOf);
+  }
+
+  #setsOf(app: string): readonly SetState[] {
+    return [...this.#sets].flatMap(([name, set]) => (name.endsWith(`/${app}`) ? [set] : []));
   }
 
   /**
@@ -236,9 +253,9 @@ export class StackUpdates {
 
   #countChanges({ app, turns, upcoming }: WaveUpdate): number {
     // The sets that a failed release has reserved for its later waves are deleted.
-    const reserved = [...this.#sets]
-      .filter(([name, { outputs }]) => name.endsWith(`/${app}`) && isReserved(outputs))
-      .map(([, { inputs }]) => inputs.cluster);
+    const reserved = this.#setsOf(app)
+      .filter(({ outputs }) => isReserved(outputs))
+      .map(({ inputs }) => inputs.cluster);
     return Math.max(
       new Set([...Object.keys({ ...turns, ...upcoming }), ...reserved]).size,
       this.#pending?.length ?? 0,
@@ -254,19 +271,29 @@ export class StackUpdates {
     );
     const variables = { ...watching([]), ...inBulk("reserve") };
     // A reserved set has no addresses yet, so the apps that may depend on those are left alone.
-    await this.#up(app, Object.fromEntries(added), variables, targetsFor(this.#pending, `**/${app}`)).end();
+    const targets = targetsFor(this.#pending, `**/${app}`);
+    await this.#up(app, Object.fromEntries(added), variables, { targets }).end();
   }
 
-  #start({ app, turns }: WaveUpdate, planned: OpenUpdate["planned"], isBulk: boolean): OpenUpdate {
+  #start(
+    { app, turns }: WaveUpdate,
+    planned: OpenUpdate["planned"],
+    { isBulk, isPartial }: { readonly isBulk: boolean; readonly isPartial: boolean },
+  ): OpenUpdate {
     // Clusters that get a different release are checked anyway. The others may be ahead of the state if a killed run
     // did not save it.
     const doubtful = [...planned.keys()].filter(
       (cluster) => this.#sets.get(`${cluster}/${app}`)?.inputs.release === planned.get(cluster),
     );
     const variables = { ...watching(doubtful), ...(isBulk && inBulk("true")) };
-    const run = this.#up(app, turns, variables, isBulk ? targetsFor(this.#pending, "**") : []);
-    const isMoving = this.#moves(app, turns);
-    return { app, run, isBulk, isMoving, startedAt: Date.now(), planned, served: new Set(), given: {} };
+    const targets = isBulk ? targetsFor(this.#pending, "**") : [];
+    const run = this.#up(app, turns, variables, { targets, isPartial });
+    const kind = {
+      isBulk,
+      isMoving: this.#moves(app, turns),
+      before: isPartial ? this.#setsOf(app) : undefined,
+    };
+    return { app, run, ...kind, startedAt: Date.now(), planned, served: new Set(), given: {} };
   }
 
   /** Returns Pulumi's error message if the wave may have failed. */
@@ -295,26 +322,41 @@ export class StackUpdates {
     this.#open = undefined;
     let ended = await open.run.end();
     const failed = failedSets(ended);
-    // Other resources may depend on the outputs of the AppliedSets.
-    const hasSkipped = open.isMoving || (open.isBulk && ended.steps.some(({ kind }) => kind === "other"));
     const again = Object.entries(given).filter(
       ([cluster]) => !open.isMoving || !failed.has(`${cluster}/${app}`),
     );
     if (await this.#needsRetry(open, due, ended))
       ended = await this.#up(app, Object.fromEntries(again), watching(due)).end();
-    else if (hasSkipped && !(open.isMoving && ended.failure))
-      ended = await this.#up(app, open.isMoving ? {} : given, watching([])).end();
+    else {
+      const clusters = await this.#leftOut(open, ended);
+      if (clusters) ended = await this.#up(app, open.isMoving ? {} : given, watching(clusters)).end();
+    }
     throwIfAborted(this.#options.signal, "update the stack");
     this.#pending = ended.failure === undefined ? [] : undefined;
+    this.#isSettled = ended.failure === undefined && !this.#isConfined;
     this.#lastFailure = failureOf(app, ended);
     return ended.failure?.message;
+  }
+
+  /** The clusters that a whole update must check, if one is needed. Other resources may depend on the outputs of the sets. */
+  async #leftOut(
+    { app, isMoving, isBulk, before }: OpenUpdate,
+    ended: EngineRun,
+  ): Promise<readonly string[] | undefined> {
+    if (isMoving) return ended.failure === undefined ? [] : undefined;
+    if (before === undefined)
+      return isBulk && ended.steps.some(({ kind }) => kind === "other") ? [] : undefined;
+    await this.readSets();
+    const clusters = unfinishedClusters(before, this.#setsOf(app), ended.steps);
+    return clusters.length === 0 ? undefined : clusters;
   }
 
   /** A release is not to blame for the --target options, for a set that is only reserved, or for a program that has died. */
   async #needsRetry(open: OpenUpdate, due: readonly string[], ended: EngineRun): Promise<boolean> {
     const { failure } = ended;
     const failed = failedSets(ended);
-    if (open.isBulk && failure !== undefined && failed.size === 0) return true;
+    const hasTargets = open.isBulk || open.before !== undefined;
+    if (hasTargets && failure !== undefined && failed.size === 0) return true;
     if (due.length === 0 || (!open.isBulk && !open.isMoving && open.served.size === 0)) return false;
     await this.readSets();
     return due.some(
@@ -336,12 +378,23 @@ export class StackUpdates {
   }
 
   /** Starts an update, unless the command was interrupted. */
-  #up(app: string, turns: Turns, variables: Variables, targets: readonly string[] = []): RunningUpdate {
+  #up(
+    app: string,
+    turns: Turns,
+    variables: Variables,
+    {
+      targets = [],
+      isPartial = false,
+    }: { readonly targets?: readonly string[]; readonly isPartial?: boolean } = {},
+  ): RunningUpdate {
     this.#isCurrent = false;
+    this.#isSettled = false;
     // Another resource's failure would stop a move, so that gets an update of its own.
-    const scope = this.#isConfined || this.#moves(app, turns) ? targetsFor([], `**/${app}`) : targets;
+    const scope =
+      isPartial || this.#isConfined || this.#moves(app, turns) ? targetsFor([], `**/${app}`) : targets;
     const args = [...up, ...this.#onError(app, turns), ...scope];
-    return new RunningUpdate(app, { ...this.shared, turns: { [app]: turns } }, (request) => {
+    const only = isPartial ? partialRun(this.#resources, [app]) : undefined;
+    return new RunningUpdate(app, { ...this.shared, turns: { [app]: turns }, only }, (request) => {
       throwIfAborted(this.#options.signal, "update the stack");
       return runForSteps(this.#pulumi({ ...variables, ...request }), args);
     });
