@@ -10,6 +10,7 @@ import {
   canBeSource,
   type MissingSources,
   partialRun,
+  resourcesOfApps,
   targetsOfApp,
 } from "../../stacks/state/partial-run.ts";
 import { type Variables, withRunFolder } from "../fleet/pulumi/run-folder.ts";
@@ -55,7 +56,8 @@ export class OnlyApps {
     const sources = sourcesOf(state, this.#apps, this.#found);
     const { exitCode, found } = await withRunFolder(async (folder, send) => {
       const file = join(folder, "sources");
-      const only = { ...partialRun(state, this.#apps), sources: { targets: sources, file } };
+      const dependents = dependentsOf(state, this.#apps, sources);
+      const only = { ...partialRun(state, this.#apps), sources: { targets: sources, dependents, file } };
       const code = await attempt({
         targets: [...this.#apps.flatMap(targetsOfApp), ...sources.map(asPattern)].map(
           (each) => `--target=${each}`,
@@ -118,6 +120,20 @@ function sourcesOf(
   }
   const newParents = found.flatMap(({ parents }) => parents).filter((urn) => !byUrn.has(urn));
   return [...new Set([...sources, ...newParents])];
+}
+
+/** The state lists a resource after its parent and its dependencies. */
+function dependentsOf(
+  state: readonly ExportedResource[],
+  apps: readonly string[],
+  sources: readonly string[],
+): readonly string[] {
+  const targets = new Set([...sources, ...resourcesOfApps(state, apps)]);
+  const reached = new Set(targets);
+  for (const { urn, parent = "", deletedWith = "", dependencies = [] } of state) {
+    if ([parent, deletedWith, ...dependencies].some((each) => reached.has(each))) reached.add(urn);
+  }
+  return [...reached].filter((urn) => !targets.has(urn));
 }
 
 /** Pulumi fails for a plain URN that neither the state nor the program has, as after an edit under `--watch`. */

@@ -9,6 +9,7 @@ import { redeclareToAllowRemoval } from "../provider/core/consent.ts";
 import { afterProgram } from "../pulumi-internals/after-program.ts";
 import { promiseOf } from "../pulumi-internals/promise-of.ts";
 import { isRegistered } from "../pulumi-internals/stack-state.ts";
+import { parseUrn } from "../pulumi-internals/urn.ts";
 import { storedAccess, warnIfUnreachable, withClusterSession } from "./access.ts";
 import { needsWholeRun, renameUnchecked, throwIfProblems } from "./problems.ts";
 import { type DeclaredApp, ProgramRun } from "./program-run.ts";
@@ -51,6 +52,7 @@ async function checkPartialRun(run: ProgramRun, apps: readonly string[]): Promis
   const removed = stored.filter((app) => run.updatesAlone(app.workload) && !run.continued.has(app));
   const problems = removed.map((app) => needsWholeRun(app, "the program no longer declares the app there"));
   throwIfProblems(`update only ${listed(apps)}`, problems);
+  await requireDependents(apps, run.only?.sources?.dependents ?? []);
   const declared = [...run.declared, ...run.unreleased.values()].map(({ workload }) => workload);
   const known = new Set([...declared, ...stored.map(({ workload }) => workload)]);
   const unknown = apps.find((app) => !known.has(app));
@@ -59,6 +61,18 @@ async function checkPartialRun(run: ProgramRun, apps: readonly string[]): Promis
     "KEELSON_INVALID_INPUT",
     `Cannot update only app "${unknown}": the program has no such Workload${didYouMean(unknown, known)}`,
     { fix: "Pass the name of a Workload to --only. `keelson status` lists those that are deployed" },
+  );
+}
+
+/** Pulumi would fail as well, with the advice to add --target-dependents, which deletes them unchecked. */
+async function requireDependents(apps: readonly string[], urns: readonly string[]): Promise<void> {
+  const found = await Promise.all(urns.map(isRegistered));
+  const dropped = urns.filter((_, index) => found[index] === false).map((urn) => `"${parseUrn(urn).name}"`);
+  if (dropped.length === 0) return;
+  throw new KeelsonError(
+    "KEELSON_NOT_SUPPORTED",
+    `Cannot finish the update of only ${listed(apps)}: the program no longer declares ${listed([...new Set(dropped)])}, and Pulumi cannot keep a dropped resource that depends on an updated one`,
+    { fix: "Run `keelson up` once without --only. This run has deleted none of them" },
   );
 }
 

@@ -12,6 +12,8 @@ export interface PartialRun {
   readonly sources?: {
     /** The URNs of the targets besides the apps' own resources. */
     readonly targets: readonly string[];
+    /** The URNs of the other resources that depend on a target. Pulumi cannot keep one that the program has dropped. */
+    readonly dependents: readonly string[];
     /** The file to which the program adds a line of JSON, `MissingSources`, before it fails for lack of others. */
     readonly file: string;
   };
@@ -71,6 +73,18 @@ export function targetsOfApp(app: string): readonly string[] {
     ...["AppliedSet", "DeletionGuard"].map((type) => `${below}${type}::*/${app}`),
     ...["GeneratedSecrets", "DeleteHooks"].map((type) => `${below}${type}::*/${app}/**`),
   ];
+}
+
+/** The URNs in the state that `targetsOfApp` is meant to select. */
+export function resourcesOfApps(
+  resources: readonly ExportedResource[],
+  apps: readonly string[],
+): readonly string[] {
+  const isApp = (urn: string): boolean =>
+    parseUrn(urn).type === workloadType && apps.includes(parseUrn(urn).name);
+  return resources
+    .filter((each) => isApp(each.urn) || (isWorkloadsOwn(each) && isApp(each.parent ?? "")))
+    .map(({ urn }) => urn);
 }
 
 /** Whether a partial run may update a resource for its values. Of keelson's own, that is an image, but no cluster or app. */

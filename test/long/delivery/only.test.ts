@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { text } from "../../../internal/kube/model/fields.ts";
 import { dataTemplate, useHelm, writeChart } from "../../support/charts/charts.ts";
 import { EngineProject } from "../../support/engine/project.ts";
-import { runCommand } from "../../support/harness/command.ts";
+import { type Intervention, runCommand } from "../../support/harness/command.ts";
 import { useFileTrees } from "../../support/harness/file-tree.ts";
 import { describeLong } from "../../support/harness/long.ts";
 import { type RealApiServer, startRealApiServer } from "../../support/kube/real-api-server.ts";
@@ -75,14 +75,18 @@ describeLong("keelson up --only", () => {
   let folder: string;
   let declared = initial;
 
-  /** Changes the program and runs a command. `rendered` has the apps whose functions have run. */
-  async function keelson(command: string, change: Partial<Declared> = {}, exitCode = 0) {
+  function declare(change: Partial<Declared>): void {
     declared = { ...declared, ...change };
     writeFileSync(join(folder, "declared.json"), JSON.stringify(declared));
+  }
+
+  /** Changes the program and runs a command. `rendered` has the apps whose functions have run. */
+  async function keelson(command: string, change: Partial<Declared> = {}, exitCode = 0, when?: Intervention) {
+    declare(change);
     writeFileSync(join(folder, "rendered"), "");
     const env = project.environment(join(project.folder, "../homes/user")) as Record<string, string>;
     const args = [cli, ...command.split(" "), "--yes", "--stack", "prod", "--cwd", project.folder];
-    const { output, ...result } = await runCommand(process.execPath, args, { env });
+    const { output, ...result } = await runCommand(process.execPath, args, { env, ...(when && { when }) });
     assert.equal(result.exitCode, exitCode, output);
     const names = readFileSync(join(folder, "rendered"), "utf8").split("\n").filter(Boolean);
     return { output, rendered: names.join(" ") };
@@ -203,11 +207,12 @@ describeLong("keelson up --only", () => {
   it("does not delete another app that the program has dropped", async () => {
     const before = declared;
 
-    // Pulumi fails at the end if a resource that depends on a target is missing.
-    await keelson("up --only shop", { hasBlog: false, shop: "3" }, 1);
+    const { output } = await keelson("up --only shop", { hasBlog: false, shop: "3" }, 1);
     await keelson("up --only blog", { hasBlog: true, hasShop: false, blog: "3" });
 
     declared = before;
+    assert.match(output, /no longer declares .*"dns".*without --only/su);
+    assert.doesNotMatch(output, /--target/u);
     assert.deepEqual([await noteOf("shop"), await noteOf("blog")], ["3", "3"]);
   });
 
@@ -220,5 +225,29 @@ describeLong("keelson up --only", () => {
 
     assert.equal(whole.rendered, "db shop blog db shop blog");
     assert.equal(await find("default/configmaps/shared"), undefined);
+  });
+
+  it("updates the same app after each change under --watch", async () => {
+    const blog = await noteOf("blog");
+    const second = Promise.withResolvers<undefined>();
+
+    const { rendered } = await keelson(`up --only shop --watch ${folder}/declared.json`, { shop: "5" }, 0, {
+      isDue: (output) => {
+        const rounds = output.split("Waiting for changes").length - 1;
+        if (rounds === 2) second.resolve(undefined);
+        return rounds > 0;
+      },
+      act: async (command) => {
+        declare({ shop: "6", image: "6", blog: "6" });
+        await second.promise;
+        command.kill("SIGINT");
+      },
+    });
+
+    assert.equal(rendered, "shop shop");
+    assert.deepEqual(
+      [await noteOf("shop"), await noteOf("shop", "image"), await noteOf("blog")],
+      ["6", "2/6", blog],
+    );
   });
 });
