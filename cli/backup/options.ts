@@ -8,6 +8,7 @@ import {
   oneCluster,
   outputOption,
   previewOption,
+  repeatable,
   yesOption,
 } from "../shared-options.ts";
 import { type StackArguments, stackOptions } from "../stack/options.ts";
@@ -74,18 +75,19 @@ export function addRestore(parent: Command, run: (args: RestoreArguments) => Pro
       "--recovery-key <file>",
       "Decrypt the snapshot with this key; works even if the stack state is lost",
     )
-    .option(
-      "--lost-volumes <nodes>",
-      "Recreate the claims whose local volumes were on these nodes, separated by commas",
-      (value: string, earlier: readonly string[] | undefined) => [
-        ...(earlier ?? []),
-        ...value.split(",").map((node) => node.trim()),
-      ],
+    .addOption(
+      repeatable(
+        "--lost-volumes <nodes>",
+        "Recreate the claims whose local volumes were on these nodes, separated by commas",
+      ),
     )
     .addOption(previewOption())
     .addOption(yesOption())
-    .action((cluster: string, snapshot: string | undefined, values: RestoreArguments) =>
-      run({ ...values, cluster, snapshot }),
+    .action(
+      (cluster: string, snapshot: string | undefined, { lostVolumes = [], ...values }: RestoreArguments) => {
+        const nodes = lostVolumes.flatMap((each) => each.split(",")).map((node) => node.trim());
+        return run({ ...values, cluster, snapshot, ...(nodes.length > 0 && { lostVolumes: nodes }) });
+      },
     );
 }
 

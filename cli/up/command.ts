@@ -23,13 +23,13 @@ import { repeatOnChange, requireWatchable } from "./watch.ts";
  */
 export async function runUp(args: UpArguments, signal: AbortSignal): Promise<number> {
   requireConfirmable(args);
-  if (args.only !== undefined) rejectOtherTargets(args.pulumiOptions);
+  const apps = chosenApps(args);
   const watched = requireWatchable(args.watch ?? []);
   retryReleases(args.retryRelease ?? []);
   const openPulumi = await preparePulumi(resolve(args.directory), signal);
   const options = [...(args.stack === undefined ? [] : ["--stack", args.stack]), ...args.pulumiOptions];
   const exportStack = (): Promise<string> => openPulumi().read(["stack", "export", ...stackFlagsIn(options)]);
-  const only = args.only && new OnlyApps(args.only, exportStack);
+  const only = apps && new OnlyApps(apps, exportStack);
   if (!args.yes) {
     const preview = ({ variables, targets = [] }: Partial<LimitedRun> = {}): Promise<number> =>
       openPulumi(variables).run(["preview", ...options, ...targets]);
@@ -43,7 +43,7 @@ export async function runUp(args: UpArguments, signal: AbortSignal): Promise<num
   // It loads while Pulumi starts.
   const urls = import("./app-urls.ts");
   const findUrls = async (): Promise<readonly AppUrls[]> =>
-    (await urls).findUrls(openPulumi(), options, signal, args.only);
+    (await urls).findUrls(openPulumi(), options, signal, apps);
   const run = (): Promise<number> =>
     withStepTimes((usual) => {
       const emit = listener(args, new Board(usual));
@@ -61,6 +61,13 @@ export async function runUp(args: UpArguments, signal: AbortSignal): Promise<num
   const exitCode = await (watched.length === 0 ? run() : repeatOnChange(watched, run, signal));
   exitSoon(exitCode);
   return exitCode;
+}
+
+/** The apps of `--only`. Undefined for the whole stack. */
+function chosenApps({ only = [], pulumiOptions }: UpArguments): readonly string[] | undefined {
+  if (only.length === 0) return undefined;
+  rejectOtherTargets(pulumiOptions);
+  return only;
 }
 
 function requireConfirmable({ yes, json }: UpArguments): void {

@@ -1,5 +1,5 @@
 import type { Command } from "commander";
-import { jsonOption, retryReleaseOption, yesOption } from "../shared-options.ts";
+import { jsonOption, repeatable, retryReleaseOption, yesOption } from "../shared-options.ts";
 import { type StackArguments, stackOptions } from "../stack/options.ts";
 
 export interface UpArguments extends StackArguments {
@@ -20,15 +20,18 @@ export function addUp(parent: Command, run: (args: UpArguments) => Promise<void>
     .description("Run pulumi up and show the progress of each host")
     .argument("[options...]", "Options after -- are passed to pulumi")
     .addOption(yesOption("Skip the preview and the confirmation"))
-    .option(
-      "--watch <path>",
-      "Update again, without confirmation, whenever this file or folder changes. Can be repeated",
-      (path: string, earlier: readonly string[] | undefined) => [...(earlier ?? []), path],
+    .addOption(
+      repeatable(
+        "--watch <path>",
+        "Update again, without confirmation, whenever this file or folder changes",
+      ),
     )
-    .option(
-      "--only <app>",
-      "Render and update only this app, with the resources from which its values come. Can be repeated",
-      (app: string, earlier: readonly string[] | undefined) => [...(earlier ?? []), app],
+    .addOption(
+      repeatable(
+        "--only <app>",
+        "Render and update only this app, with the resources from which its values come",
+        "the whole stack",
+      ),
     )
     .addOption(retryReleaseOption())
     .addOption(jsonOption("Print one JSON event per line"))
