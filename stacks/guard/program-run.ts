@@ -76,6 +76,8 @@ export class ProgramRun {
   readonly carried = new Set<string>();
   /** The program's credentials for each stored app that was checked, if they are new and lead to its cluster. */
   readonly newCredentials = new Map<StoredApp, Promise<RecordedAccess | undefined>>();
+  /** The error of a Workload that has failed after its constructor. The guards lack its objects, so they refuse all apps. */
+  failure: Error | undefined;
   readonly #byLabel = new Map<string, DeclaredApp[]>();
   #storedByLabel: Promise<ReadonlyMap<string, readonly StoredApp[]>> | undefined;
 
@@ -87,10 +89,16 @@ export class ProgramRun {
     return run;
   }
 
+  /** Declaring an app again as it is returns the same object, so that what was derived from it stays valid. */
   declare(declaration: AppDeclaration): DeclaredApp {
+    const former = this.declaredAs(labelOf(declaration)).find(({ parent }) => parent === declaration.parent);
+    if (
+      former !== undefined &&
+      hasSameProperties(former, { ...declaration, label: former.label, wanted: former.wanted })
+    )
+      return former;
     const app = declaredApp(declaration);
     this.unreleased.delete(app.label);
-    const former = this.declaredAs(app.label).find((each) => each.parent === app.parent);
     if (former === undefined) this.declared.push(app);
     else this.declared[this.declared.indexOf(former)] = app;
     this.#byLabel.set(app.label, [...this.declaredAs(app.label).filter((each) => each !== former), app]);
@@ -131,7 +139,17 @@ export class ProgramRun {
 
 function declaredApp(declaration: AppDeclaration): DeclaredApp {
   const wanted = new Map(declaration.objects.flatMap((each) => keysOf(each).map((key) => [key, each])));
-  return { ...declaration, label: `${declaration.cluster.name}/${declaration.workload}`, wanted };
+  return { ...declaration, label: labelOf(declaration), wanted };
+}
+
+function labelOf({ cluster, workload }: AppDeclaration): string {
+  return `${cluster.name}/${workload}`;
+}
+
+function hasSameProperties(left: DeclaredApp, right: DeclaredApp): boolean {
+  return Object.keys({ ...left, ...right }).every(
+    (key) => Reflect.get(left, key) === Reflect.get(right, key),
+  );
 }
 
 /** A chart gives its namespace to cluster-scoped objects too, and only the cluster knows which those are. */

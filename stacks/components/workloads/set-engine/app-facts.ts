@@ -6,8 +6,8 @@ import type { Comparison } from "../../../guard/check-app.ts";
 import type { DeclaredApp, ProgramRun } from "../../../guard/program-run.ts";
 import type { StoredApp } from "../../../guard/stored-apps.ts";
 import type { AppFacts, ReleaseFacts, SetOnCluster, StackFacts } from "../../../provider/core/stack-facts.ts";
-import { writeSharedFacts } from "../../../provider/core/shared-facts.ts";
 import { isMocked } from "../../../pulumi-internals/current-run.ts";
+import { writeSharedFacts } from "./facts-file.ts";
 
 /** What only the program can tell the provider about the surroundings of a set. Undefined if there is nothing. */
 export async function factsAbout(comparison: Comparison): Promise<AppFacts | undefined> {
@@ -38,10 +38,28 @@ async function siblingsOf({ run, app, own, beside }: Comparison): Promise<Pick<A
     ...declared.map(({ parent }) => parent === app.parent),
   ];
   if (isMocked() || isOwn.every(Boolean)) return {};
-  const sets = [...stored.map((each) => storedSet(run, each)), ...declared.map(declaredSet)];
-  return {
-    siblings: { file: writeSharedFacts(sets), except: isOwn.flatMap((is, index) => (is ? [index] : [])) },
-  };
+  const file = await fileWith(run, app.cluster, stored, declared);
+  return { siblings: { file, except: isOwn.flatMap((is, index) => (is ? [index] : [])) } };
+}
+
+/** The last list of each cluster, and the apps that it was made from. */
+const lists = new WeakMap<object, { readonly apps: readonly object[]; readonly file: Promise<string> }>();
+
+function fileWith(
+  run: ProgramRun,
+  cluster: object,
+  stored: readonly StoredApp[],
+  declared: readonly DeclaredApp[],
+): Promise<string> {
+  const [apps, last] = [[...stored, ...declared], lists.get(cluster)];
+  if (last?.apps.length === apps.length && last.apps.every((each, index) => each === apps[index]))
+    return last.file;
+  const file = writeSharedFacts([
+    ...stored.map((each) => storedSet(run, each)),
+    ...declared.map(declaredSet),
+  ]);
+  lists.set(cluster, { apps, file });
+  return file;
 }
 
 /** It may have been removed from the program, or have an inventory from before a rename. */
