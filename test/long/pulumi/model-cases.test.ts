@@ -4,6 +4,7 @@ import { runSteps } from "../../support/model/sequence.ts";
 import type { Action, Remedy } from "../../support/model/steps.ts";
 
 const up = { run: "up" } as const;
+const only = { ...up, target: "shop", isOnly: true } as const;
 const onlyShop = [{ event: "project setting" }, { edit: "blog", to: { isDeclared: false } }] as const;
 
 /** Steps apply to the stack "staging" unless they name the other. */
@@ -14,6 +15,32 @@ const cases: Readonly<Record<string, readonly ((Action | Remedy) & { readonly st
     { edit: "shop", to: { isDeclared: false } },
     { edit: "blog", to: { renames: 1 } },
     up,
+  ],
+  "--only moves and drops objects, while another app is renamed and then removed": [
+    ...onlyShop,
+    { edit: "wiki", to: { isDeclared: true } },
+    { edit: "shop", to: { backend: ["web"] } },
+    up,
+    { edit: "wiki", to: { renames: 1, version: 2 } },
+    { edit: "shop", to: { backend: ["web", "a"], version: 2 } },
+    { ...only, part: "backend" },
+    { ...only, part: "main" },
+    { ...only, part: "backend" },
+    { edit: "wiki", to: { isDeclared: false } },
+    { edit: "shop", to: { configMaps: ["b"], version: 3 } },
+    only,
+    { remedy: "converge" },
+  ],
+  "a whole run deletes the policy that a release of --only has added, and its revert has kept": [
+    ...onlyShop,
+    { edit: "wiki", to: { isDeclared: true } },
+    { edit: "shop", to: { hasDatabase: true } },
+    up,
+    { edit: "shop", to: { fault: "policy" } },
+    only,
+    { edit: "shop", to: { fault: "none" } },
+    only,
+    { remedy: "converge" },
   ],
   "objects change after their creation was killed": [
     { edit: "shop", to: { isDeclared: false } },

@@ -100,23 +100,29 @@ export class EngineProject {
     options: EngineOptions = {},
   ): Promise<EngineResult> {
     return compareWithPreview(args, options, (words, more) =>
-      this.#start(stack, words, { ...options, ...more }),
+      this.#start(stack, [this.#pulumi.program, ...words, "--non-interactive"], { ...options, ...more }),
     );
+  }
+
+  /** Runs this checkout's `keelson` command on a stack. */
+  async keelson(stack: string, args: readonly string[], options: EngineOptions = {}): Promise<EngineResult> {
+    const command = [process.execPath, join(root, "cli/main.ts"), ...args];
+    return { ...(await this.#start(stack, command, options)), preview: "" };
   }
 
   async #start(
     stack: string | undefined,
-    args: readonly string[],
+    command: readonly string[],
     options: EngineOptions,
   ): Promise<Omit<EngineResult, "preview">> {
     const homes = join(this.#base, "homes");
     const home = options.home === undefined ? await mkdtemp(join(homes, "new-")) : join(homes, options.home);
     await linkPlugins(join(home, ".pulumi"), this.#pulumi);
     await mkdir(join(home, "tmp"), { recursive: true });
-    const words = [...args, "--non-interactive", ...(stack === undefined ? [] : ["--stack", stack])];
+    const words = [...command, ...(stack === undefined ? [] : ["--stack", stack])];
     const env = { ...this.environment(home), ...options.env };
     const enter = options.network === undefined ? [] : ["nsenter", `--net=${options.network}`];
-    const [program = "", ...rest] = [...enter, this.#pulumi.program, ...words];
+    const [program = "", ...rest] = [...enter, ...words];
     const child = spawn(program, rest, {
       cwd: this.folder,
       env,
@@ -133,8 +139,7 @@ export class EngineProject {
       stream.setEncoding("utf8").on("data", (text: string) => (output += text));
     const [code] = (await once(child, "close")) as [number | null];
     if (options.home === undefined) await rm(home, { recursive: true, force: true });
-    if (process.env["TEST_VERBOSE"])
-      process.stderr.write(`$ pulumi ${words.join(" ")}\n${output}[exit ${code}]\n`);
+    if (process.env["TEST_VERBOSE"]) process.stderr.write(`$ ${words.join(" ")}\n${output}[exit ${code}]\n`);
     return { code, output };
   }
 

@@ -22,6 +22,7 @@ export function* episodesOf(seed: number): Generator<Episode> {
   // With dice of their own, a new kind of incident leaves the other episodes' throws as they are.
   const [everydayDice, incidentDice] = [new Dice(`${seed}`), new Dice(`incidents/${seed}`)];
   const [moveDice, fenceDice] = [new Dice(`moves/${seed}`), new Dice(`fences/${seed}`)];
+  const onlyDice = new Dice(`only/${seed}`);
   const programs = { prod: initialProgram("prod"), staging: initialProgram("staging") };
   if (everydayDice.oneIn(3)) yield [{ stack: "prod", event: "project setting" }];
   yield stackIds.map((stack) => ({ stack, run: "up" }));
@@ -43,6 +44,7 @@ export function* episodesOf(seed: number): Generator<Episode> {
       ? episode(incidentDice, incidents, hostIncidents)
       : episode(everydayDice, plots, hostPlots);
     if (moveDice.oneIn(6)) yield episode(moveDice, moves);
+    if (onlyDice.oneIn(5)) yield episode(onlyDice, [oneAppAlone]);
   }
 }
 
@@ -231,6 +233,45 @@ function moveToOtherStack(scene: Scene): ReturnType<Plot> {
     { edit: "shop", to: { isDeclared: true } },
     { remedy: "update" },
     { event: "heir is destroyed" },
+  ];
+}
+
+/** `keelson up --only` takes turns with whole runs, while all apps change and objects move. */
+function oneAppAlone(scene: Scene): ReturnType<Plot> {
+  const { dice } = scene;
+  const only = (part?: Command["part"]): Command => ({
+    run: "up",
+    target: "shop",
+    isOnly: true,
+    ...(part && { part }),
+  });
+  const round = (): readonly Action[] => [
+    edit(scene, ["blog", "wiki"]),
+    ...dice.pick<readonly Action[]>([
+      [edit(scene, ["shop"]), only()],
+      [...drift(scene), only()],
+      [{ edit: "shop", to: { backend: dice.pick(backends) } }, only(dice.pick([undefined, "main"] as const))],
+      [
+        { edit: "shop", to: { backend: dice.pick(backends) } },
+        only("backend"),
+        only("main"),
+        only("backend"),
+      ],
+      [
+        { edit: "shop", to: { fault: dice.pick(faults) } },
+        only(),
+        { edit: "shop", to: { fault: "none" } },
+        only(),
+      ],
+    ]),
+    ...(dice.oneIn(2) ? [up(scene)] : []),
+  ];
+  return [
+    ...healthyWith({ edit: "shop", to: { isDeclared: true, hasDatabase: true } }),
+    ...round(),
+    ...round(),
+    { edit: "shop", to: { backend: [] } },
+    { remedy: "update" },
   ];
 }
 

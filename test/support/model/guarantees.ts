@@ -1,7 +1,15 @@
 import { isDeepStrictEqual } from "node:util";
 import { valueAt } from "../../../internal/kube/model/fields.ts";
 import { type KubeObject, nameOf } from "../../../internal/kube/model/object.ts";
-import { agentOf, appAt, type AppId, contains, declaredApps, objectsOf } from "./declarations.ts";
+import {
+  agentOf,
+  appAt,
+  type AppId,
+  backendName,
+  contains,
+  declaredApps,
+  objectsOf,
+} from "./declarations.ts";
 import {
   completes,
   consentFor,
@@ -28,6 +36,7 @@ export function violationsOf(outcome: Outcome): readonly string[] {
   return [
     readOnly,
     objectsSurvive,
+    onlyDeletesNothing,
     declaredObjectsKeepUids,
     movesKeepPods,
     hostsSurvive,
@@ -63,6 +72,13 @@ function* objectsSurvive(outcome: Outcome): Iterable<string> {
   }
   for (const live of missingFrom(after, before).filter(isClaim))
     if (consentFor(outcome, live) === "no") yield `${describe(live)} was deleted without consent`;
+}
+
+/** The apps that `--only` has not rendered might declare any object. With all of them rendered, it may delete. */
+function* onlyDeletesNothing({ stack, command, before, after }: Outcome): Iterable<string> {
+  const skipsPart = command.part !== undefined && stack.workloads.includes(backendName);
+  if (command.isOnly !== true || !(skipsPart || stack.recorded.get("wiki") === "set")) return;
+  for (const live of missingFrom(after, before)) yield `--only deleted ${describe(live)}`;
 }
 
 /** It does not matter which Workload declares an object, or how the command ends. Only `--replace` may recreate it. */
@@ -219,7 +235,7 @@ function isCutOff({ model, stack, command }: Outcome, app: AppId): boolean {
 
 function* nothingIsLeft(outcome: Outcome): Iterable<string> {
   const { model, stack, command, after } = outcome;
-  for (const live of model.ownedBy(stack, after)) {
+  for (const live of command.isOnly === true ? [] : model.ownedBy(stack, after)) {
     if (!completes(command, live.app) || isWanted(outcome, live) || isCutOff(outcome, live.app!)) continue;
     // Pulumi cannot delete a resource whose creation it never recorded.
     if (!stack.unrecorded.has(live.uid) && !holdsData(outcome, live)) yield `${describe(live)} is left`;

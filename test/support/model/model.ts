@@ -111,6 +111,8 @@ export class Model {
     const { stack, command, after } = outcome;
     for (const live of after.objects.filter(({ app }) => completes(command, app))) {
       const owner = this.owners.get(live.uid);
+      // What `--only` leaves behind stays the stack's, until a whole run.
+      if (command.isOnly === true && !isWanted(outcome, live)) continue;
       if (owner === stack.id || owner === "released")
         this.owners.set(live.uid, isWanted(outcome, live) ? stack.id : "released");
     }

@@ -55,6 +55,27 @@ const obstacles: Readonly<Record<string, (attempt: Attempt) => boolean>> = {
     before.objects.some(({ cluster, uid }) => cluster === stack.id && model.owners.get(uid) === "heir"),
   "the state has lost the owner ID of an app whose creation was killed": needsTakeOver,
   "a removed Workload has objects that the other one has not applied": mergesTooEarly,
+  "--only cannot remove or rename a Workload": ({ stack: { program, workloads }, command }) =>
+    command.isOnly === true &&
+    (!program.apps.shop.isDeclared ||
+      workloads.some(
+        (name) => name.startsWith("shop") && !workloadsOf("shop", program.apps.shop).includes(name),
+      )),
+  "--only cannot take an object from a Workload that it does not render": ({ stack, command, before }) =>
+    command.isOnly === true &&
+    command.part !== undefined &&
+    before.objects.some(
+      (live) =>
+        live.cluster === stack.id &&
+        live.app === "shop" &&
+        isInBackend(before, live) === (command.part === "main") &&
+        stack.program.apps.shop.backend.includes(live.object.metadata.name) === (command.part === "backend"),
+    ),
+  "--only keeps a harmful object that a bad release has added": (attempt) =>
+    attempt.command.isOnly === true &&
+    attempt.model
+      .ownedBy(attempt.stack, attempt.before)
+      .some((live) => ["NetworkPolicy", "Fence"].includes(live.object.kind) && !isWanted(attempt, live)),
   // A set leaves the Namespace behind. Pulumi cannot skip an object.
   "Pulumi would delete another stack's app with its Namespace": (attempt) =>
     [...attempt.stack.recorded].some(

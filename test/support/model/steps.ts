@@ -20,6 +20,8 @@ export interface Command {
   readonly exclude?: AppId;
   /** Narrows a `target` or `exclude` of "shop" to one of its two Workloads. */
   readonly part?: "main" | "backend";
+  /** Runs `keelson up --only` for the `target`, instead of Pulumi. */
+  readonly isOnly?: boolean;
   /** Kills Pulumi and its plugins at this change to a cluster or host, counted from 1. */
   readonly killAt?: number;
   /** Runs this and later commands in a new, empty home folder. */

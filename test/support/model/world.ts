@@ -158,11 +158,13 @@ export class World {
     const options = { env, home: `computer-${this.#home}`, kill: this.#abortAt(command.killAt) };
     const name = this.#stackNames[stack];
     if (command.run !== "rename") {
-      const result = await this.#project.run(
-        name,
-        [...argumentsOf(command), ...selectionOf(command, program), ...flags],
-        options,
-      );
+      const result = await (command.isOnly === true
+        ? this.#project.keelson(name, ["up", "--yes", ...onlyOptions(command, program)], options)
+        : this.#project.run(
+            name,
+            [...argumentsOf(command), ...selectionOf(command, program), ...flags],
+            options,
+          ));
       // Simulated hosts neither register nor delete Nodes, so the worker's Node follows its resource.
       if (stack === "prod")
         this.#hasWorkerNode = (await this.resources(stack)).some(({ type }) => type.endsWith(":WorkerNode"));
@@ -438,4 +440,10 @@ function selectionOf({ target, exclude, part }: Command, { apps }: Program): rea
   return target === undefined
     ? ["--exclude", `**:AppliedSet::edge/${name}*`]
     : ["--target", `**::${name}*`, "--target", `**::edge/${name}**`];
+}
+
+function onlyOptions({ part }: Command, { apps: { shop } }: Program): readonly string[] {
+  const main = `shop${shop.renames}`;
+  const all = [main, ...(shop.backend.length > 0 ? [backendName] : [])];
+  return (part === undefined ? all : [{ main, backend: backendName }[part]]).map((name) => `--only=${name}`);
 }
