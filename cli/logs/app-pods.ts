@@ -50,7 +50,9 @@ export class AppPods {
 
   async #readMembers(): Promise<void> {
     const { inventory, objects } = this.#app;
-    this.#members = inventory ? [...(await readSet(this.#session, inventory)).members.values()] : objects;
+    this.#members = inventory
+      ? [...(await readSet(this.#session, inventory, { crds: "metadata" })).members.values()]
+      : objects;
     this.#session.addSecrets(this.#members);
   }
 

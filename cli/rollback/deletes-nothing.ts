@@ -24,7 +24,7 @@ export async function deletesNothing(
       .onCluster(inputs, async (target) => {
         const { inventory } = inputs;
         const session = openSession(target, [], { signal });
-        const { members } = await readSet(session, inventory);
+        const { members } = await readSet(session, inventory, { crds: "metadata" });
         const release = await resolveRelease(session, unpackManifests(objects), { ...inventory, inventory });
         const kept = new Set([...release.objects, ...release.hooks].map(({ key }) => key));
         return [...members.keys()].every((key) => kept.has(key));

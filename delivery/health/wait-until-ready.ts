@@ -40,12 +40,13 @@ export async function waitUntilReady(
 ): Promise<void> {
   const began = performance.now();
   const awaited = objects.filter((object) => !isExemptFromWait(object));
+  const crds = new Map<string, KubeObject>();
   await poll(session, {
     what: `app "${inventory.namespace}/${inventory.name}" to become ready`,
     deadlineMs: timeoutMs,
     pods,
     check: async () => {
-      const { members } = await readSet(session, inventory);
+      const { members } = await readSet(session, inventory, { crds });
       // Another app in the same Namespace may have adopted it since it was applied.
       const shared = awaited.filter((each) => each.kind === "Namespace" && !members.has(keyOf(each)));
       const live = new Map(members);

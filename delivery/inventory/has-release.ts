@@ -17,7 +17,7 @@ export async function hasRelease(
   objects: readonly KubeObject[],
   before?: readonly KubeObject[],
 ): Promise<boolean> {
-  const { parent, record, members } = await readSet(session, inventory);
+  const { parent, record, members } = await readSet(session, inventory, { crds: "metadata" });
   if (parent === undefined) return false;
   const resolve = (all: readonly KubeObject[]): Promise<Release> =>
     resolveRelease(session, all, { inventory, namespace: inventory.namespace });
@@ -40,7 +40,7 @@ export async function hasOtherRelease(
   inventory: Inventory,
   objects: readonly KubeObject[],
 ): Promise<boolean> {
-  const { members } = await readSet(session, inventory);
+  const { members } = await readSet(session, inventory, { crds: "metadata" });
   const release = await resolveRelease(session, objects, { inventory, namespace: inventory.namespace });
   const digests = new Map(release.objects.map(({ key, digest }) => [key, digest]));
   return [...members].some(

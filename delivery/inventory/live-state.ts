@@ -8,7 +8,7 @@ import { isRecord } from "../../internal/validation/is-record.ts";
 import { type Inventory, readParent, type SetRecord } from "./apply-set.ts";
 import { valueAt } from "../../internal/kube/model/fields.ts";
 import { isAutoscaler } from "../../internal/kube/model/autoscaling.ts";
-import { listMembers } from "./members.ts";
+import { listMembers, type MemberScope } from "./members.ts";
 import { keyOf } from "../../internal/kube/model/object-id.ts";
 import { type Session, signalOf } from "../api/session.ts";
 import type { DesiredObject } from "./desired.ts";
@@ -53,10 +53,11 @@ export async function readClusterUid(session: Session): Promise<string> {
 export async function readSet(
   session: Session,
   inventory: Inventory,
+  options: Pick<MemberScope, "crds"> = {},
 ): Promise<Pick<LiveState, "parent" | "record" | "members">> {
   const parent = await readParentOf(session, inventory);
   const record = readParent(inventory, parent);
-  return { parent, record, members: await listMembers(session, inventory, { record, parent }) };
+  return { parent, record, members: await listMembers(session, inventory, { record, parent, ...options }) };
 }
 
 interface LiveStateRequest {

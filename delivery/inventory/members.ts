@@ -1,6 +1,6 @@
 import { hasStatus } from "../../internal/kube/errors.ts";
 import type { KubeObject } from "../../internal/kube/model/object.ts";
-import type { Kind } from "../../internal/kube/model/kinds.ts";
+import { CustomResourceDefinition, type Kind } from "../../internal/kube/model/kinds.ts";
 import { Limiter } from "../../internal/waiting/limiter.ts";
 import { parallel } from "../../internal/waiting/parallel.ts";
 import { type Inventory, kindsOf, partOfLabel, type SetRecord, setId } from "./apply-set.ts";
@@ -20,6 +20,13 @@ export interface MemberScope {
   readonly parent: KubeObject | undefined;
   /** The desired objects. Members are read in the same API versions, so that they can be compared. @default - none */
   readonly wanted?: readonly KubeObject[];
+  /**
+   * The schemas of CRDs can have megabytes. With "metadata", CRDs come without their spec and status. A poll passes a map,
+   * which keeps them, so that they are read again only if one has changed.
+   *
+   * @default "whole"
+   */
+  readonly crds?: "whole" | "metadata" | Map<string, KubeObject>;
 }
 
 /**
@@ -31,7 +38,7 @@ export interface MemberScope {
 export async function listMembers(
   session: Session,
   inventory: Inventory,
-  { record, parent, wanted = [] }: MemberScope,
+  { record, parent, wanted = [], crds = "whole" }: MemberScope,
 ): Promise<ReadonlyMap<string, KubeObject>> {
   const options = {
     what: `list the objects of inventory "${inventory.namespace}/${inventory.name}" on cluster "${session.cluster}"`,
@@ -45,8 +52,15 @@ export async function listMembers(
   const list = async (resource: Kind): Promise<readonly KubeObject[]> => {
     const scopes = resource.namespaced ? [...record.namespaces] : [undefined];
     const found = scopes.map(async (namespace) => {
-      const leave = await limiter.enter();
-      return session.api.list(resource, { namespace, labels: { [partOfLabel]: id } }).finally(leave);
+      const read = async (metadataOnly: boolean): Promise<readonly KubeObject[]> => {
+        const leave = await limiter.enter();
+        const labels = { [partOfLabel]: id };
+        return session.api.list(resource, { namespace, labels, metadataOnly }).finally(leave);
+      };
+      const isCrd = resource.apiVersion === CustomResourceDefinition.apiVersion;
+      return isCrd && typeof crds !== "string"
+        ? unlessUnchanged(crds, read)
+        : read(isCrd && crds === "metadata");
     });
     return (await Promise.all(found)).flat();
   };
@@ -58,6 +72,22 @@ export async function listMembers(
     .flat()
     .filter((member) => member.metadata.labels?.[partOfLabel] === id && isMember(member, appliers));
   return new Map(own.map((member) => [keyOf(member), member]));
+}
+
+/** Takes a list from `known` if the metadata shows that none of its objects has changed. */
+async function unlessUnchanged(
+  known: Map<string, KubeObject>,
+  read: (metadataOnly: boolean) => Promise<readonly KubeObject[]>,
+): Promise<readonly KubeObject[]> {
+  const versionOf = ({ metadata }: KubeObject): string => [metadata.uid, metadata.resourceVersion].join();
+  if (known.size > 0) {
+    const found = (await read(true)).map((each) => known.get(versionOf(each)));
+    if (found.every((each) => each !== undefined)) return found;
+  }
+  const whole = await read(false);
+  known.clear();
+  for (const each of whole) known.set(versionOf(each), each);
+  return whole;
 }
 
 /** Lists a kind in `apiVersion`, or else in the preferred version. The result is empty if the cluster serves neither. */

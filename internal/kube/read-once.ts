@@ -25,3 +25,23 @@ export function readingOnce(client: BorrowedClient, responses: Responses): Borro
     find: (path, options) => once(["find", path, options?.accept], () => client.find(path, options)),
   };
 }
+
+/** The reads that several clients of one cluster share, by their path. */
+export type SharedReads = Map<string, Promise<unknown>>;
+
+/** A client that asks for these paths only if no other has. A failure is not shared, because it may be the other's own. */
+export function sharingReads(client: BorrowedClient, paths: RegExp, shared: SharedReads): BorrowedClient {
+  return {
+    request: (request) => client.request(request),
+    find: <Answer>(...[path, options]: Parameters<BorrowedClient["find"]>) => {
+      const send = (): Promise<Answer | undefined> => client.find(path, options);
+      if (options?.accept !== undefined || !paths.test(path)) return send();
+      const known = shared.get(path) as Promise<Answer | undefined> | undefined;
+      if (known !== undefined) return known.catch(send);
+      const answer = send();
+      shared.set(path, answer);
+      answer.catch(() => shared.delete(path));
+      return answer;
+    },
+  };
+}

@@ -189,8 +189,8 @@ async function nodePortHolders(app: StoredApp): Promise<readonly KubeObject[]> {
   const isExposed = Object.values(app.set?.services ?? {}).some(({ nodePort }) => nodePort !== undefined);
   const access = isExposed ? await storedAccess(app) : undefined;
   if (access === undefined) return [];
-  const live = await withClusterSession(access, (session) => readSet(session, inventoryOf(app))).catch(
-    warnIfUnreachable(`which node ports "${app.label}" holds`),
-  );
+  const live = await withClusterSession(access, (session) =>
+    readSet(session, inventoryOf(app), { crds: "metadata" }),
+  ).catch(warnIfUnreachable(`which node ports "${app.label}" holds`));
   return [...(live?.members.values() ?? [])];
 }

@@ -1,15 +1,28 @@
 import assert from "node:assert/strict";
 import { openSession } from "../../delivery/api/session.ts";
-import { waitForPromotions, waitForRollouts } from "../../delivery/health/wait-until-ready.ts";
+import { PodWatch } from "../../delivery/health/pod-watch.ts";
+import {
+  waitForPromotions,
+  waitForRollouts,
+  waitUntilReady,
+} from "../../delivery/health/wait-until-ready.ts";
 import { partOfLabel } from "../../delivery/inventory/apply-set.ts";
 import { KeelsonError } from "../../internal/errors.ts";
 import type { KubeObject } from "../../internal/kube/model/object.ts";
-import { AppCluster } from "../support/delivery/app-cluster.ts";
+import { AppCluster, inventory } from "../support/delivery/app-cluster.ts";
 import { dependent, pod, web } from "../support/delivery/app-objects.ts";
-import { annotated, configMap, job, namespace, rolledOut } from "../support/delivery/objects.ts";
+import {
+  annotated,
+  configMap,
+  job,
+  namespace,
+  rolledOut,
+  widgetDefinition,
+} from "../support/delivery/objects.ts";
 
 const wait = { wait: true };
 const [timeout, releaseFailed] = [{ code: "KEELSON_TIMEOUT" }, { code: "KEELSON_RELEASE_FAILED" }];
+const nameTaken = { type: "NamesAccepted", status: "False", message: "the name is taken" };
 const old = configMap("old");
 const crashing = { ...rolledOut(1), readyReplicas: 0, availableReplicas: 0 };
 
@@ -29,6 +42,28 @@ describe("A release that waits", () => {
       "ready Deployment/web",
       "deleted ConfigMap/old",
     ]);
+  });
+
+  it("reads its CRDs again only if one has changed, because their schemas are large", async () => {
+    const [objects, lists] = [[widgetDefinition(), web("slow")], [] as string[]];
+    await cluster.apply(objects);
+    cluster.intercept = ({ path, headers }) => {
+      if (!path.endsWith("/customresourcedefinitions")) return undefined;
+      lists.push(headers.accept?.includes("PartialObjectMetadata") === true ? "metadata" : "whole");
+      if (lists.length === 3) cluster.change(widgetDefinition(), { status: { conditions: [nameTaken] } });
+      return undefined;
+    };
+    const session = openSession(cluster.target, [], {});
+    const options = {
+      inventory,
+      timeoutMs: 600_000,
+      awaited: { isCheckedOnce: () => false, observe: () => undefined },
+      pods: new PodWatch(session),
+    };
+
+    await assert.rejects(waitUntilReady(session, objects, options), /the name is taken/u);
+
+    assert.deepEqual(lists, ["whole", "metadata", "metadata", "whole"]);
   });
 
   const spark = (policy: string): KubeObject => ({

@@ -1,7 +1,12 @@
 import { openSession, type Session } from "../../../delivery/api/session.ts";
 import { isUnreachable } from "../../../delivery/api/unreachable.ts";
 import { KeelsonError } from "../../../internal/errors.ts";
-import { readingOnce, type Responses } from "../../../internal/kube/read-once.ts";
+import {
+  readingOnce,
+  type Responses,
+  type SharedReads,
+  sharingReads,
+} from "../../../internal/kube/read-once.ts";
 import { assertApiMachineRunning } from "../../state/absent-machines.ts";
 import {
   type AppLocation,
@@ -16,7 +21,13 @@ import type { Call } from "../core/resource.ts";
 /** What each read call has seen, by the credentials. Ownership, health and drift all follow from the same responses. */
 const responsesOfCall = new WeakMap<Call, Map<string, Responses>>();
 
-/** Connects to a cluster for the duration of `work`. In a read call, `work` sees each object only as it first was. */
+/** The cluster's identity, and discovery. They are the same for all of its apps. */
+const clusterPaths = /^\/(api\/v1(\/namespaces\/kube-system)?|apis(\/[^/]+){1,2})$/u;
+
+/**
+ * Connects to a cluster for the duration of `work`. In a read call, `work` sees each object only as it first was. A call that
+ * changes the cluster shares no answers, because its guards need fresh ones.
+ */
 export async function onCluster<Result>(
   call: Call,
   packed: string,
@@ -35,14 +46,23 @@ export async function onCluster<Result>(
   await assertApiMachineRunning(access);
   const client = await delivery.connect(access);
   try {
-    const reader = mode === "read" ? readingOnce(client, responsesOf(call, packed)) : client;
+    const sharing =
+      mode === "work" ? client : sharingReads(client, clusterPaths, sharedReadsOf(call, packed));
+    const reader = mode === "read" ? readingOnce(sharing, responsesOf(call, packed)) : sharing;
     return await work(openSession({ name: access.name, client: reader }, [], { signal }));
   } catch (error) {
     if (isUnreachable(error)) delivery.unreachableClusters.set(key, error);
     throw error;
   } finally {
+    if (mode === "work") delivery.clusterReads.delete(packed);
     client.close();
   }
+}
+
+function sharedReadsOf({ backend: { delivery } }: Call, packed: string): SharedReads {
+  const reads = delivery.clusterReads.get(packed) ?? new Map<string, Promise<unknown>>();
+  delivery.clusterReads.set(packed, reads);
+  return reads;
 }
 
 function responsesOf(call: Call, packed: string): Responses {

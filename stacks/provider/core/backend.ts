@@ -16,6 +16,7 @@ import type { checkNetwork } from "../../../bootstrap/networking/network-check/c
 import type { Cluster } from "../../../clusters/cluster.ts";
 import type * as delivery from "../../../delivery/index.ts";
 import type { KeelsonError } from "../../../internal/errors.ts";
+import type { SharedReads } from "../../../internal/kube/read-once.ts";
 import type { ClientAccess } from "../../../fleet/store/stack-records.ts";
 import type { Identity } from "../../../clusters/identity.ts";
 import type { withExportedImage } from "../../../internal/machines/container/engine-images.ts";
@@ -71,6 +72,8 @@ export interface Delivery
 export interface DeliveryMemory {
   /** The errors of the clusters that were unreachable, so that each costs one timeout to read and one to change. */
   readonly unreachableClusters: Map<string, KeelsonError>;
+  /** What reads and previews have learned of each cluster as a whole, by its credentials. */
+  readonly clusterReads: Map<string, SharedReads>;
   /** The clusters that did not get their release, by app. */
   readonly skippedClusters: Map<string, Set<string>>;
   /** The first cluster for which a preview has shown an app's changes, by their digest. */
@@ -87,6 +90,7 @@ export interface DeliveryMemory {
 export function deliveryMemory(): DeliveryMemory {
   return {
     unreachableClusters: new Map(),
+    clusterReads: new Map(),
     skippedClusters: new Map(),
     shownPreviews: new Map(),
     changingKinds: new Map(),

@@ -75,8 +75,11 @@ export class MemoryCluster {
 
   /** A client that bypasses the network, for tests with many requests. */
   get client(): TargetCluster["client"] {
-    const ask = ({ method = "GET", path, query = {}, body, contentType = "" }: KubeRequest): unknown => {
-      const headers = { "content-type": contentType };
+    const ask = ({ method = "GET", path, query = {}, body, ...media }: KubeRequest): unknown => {
+      const headers = {
+        "content-type": media.contentType ?? "",
+        ...(media.accept && { accept: media.accept }),
+      };
       const answer = this.answer({ method, path, query, headers, body: structuredClone(body) });
       if (typeof answer === "string") throw new Error(answer);
       const { status = 200, body: said } = answer;

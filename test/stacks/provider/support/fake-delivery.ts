@@ -25,6 +25,7 @@ export class FakeDelivery implements Delivery {
   previews: readonly Preview[] = [];
   readonly unreachableClusters = new Map<string, KeelsonError>();
   readonly shownPreviews = new Map<string, string>();
+  readonly clusterReads: Delivery["clusterReads"] = new Map();
   readonly skippedClusters = new Map<string, Set<string>>();
   readonly changingKinds = new Map<string, readonly string[]>();
   readonly unguardedSets = new Set<string>();
