@@ -21,6 +21,7 @@ import { mergeOutputs, type ResourceState, markedValues } from "./core/state.ts"
 import { hasUnknown, isValueRecord, unwrapSecret, reveal, type Value } from "./core/values.ts";
 import type { ProviderBackend } from "./core/backend.ts";
 import { restoreInputs, withholdInputs } from "./core/unplanned-inputs.ts";
+import { withoutPlaceholder, withPlaceholder } from "./core/input-in-outputs.ts";
 import { withClusterTimeouts } from "./core/cluster-timeouts.ts";
 import { assertPinsHold, holdPins } from "./apps/pinned-objects.ts";
 
@@ -100,12 +101,13 @@ export class Provider {
   /** The inputs in the form that Pulumi stores, or records in an update plan. */
   toStore(urn: string, inputs: Value): Value {
     const resource = this.#resource(urn);
-    return withFormatVersion(resource, withholdInputs(resource, inputs));
+    return withFormatVersion(resource, withPlaceholder(resource, withholdInputs(resource, inputs)));
   }
 
   /** The inputs that Pulumi passes back, with what `toStore` has withheld. */
-  fromEngine(urn: string, inputs: Value): Value {
-    return restoreInputs(this.#resource(urn), inputs, this.#declared.get(urn));
+  fromEngine(urn: string, inputs: Value, outputs?: Value): Value {
+    const [resource, declared] = [this.#resource(urn), this.#declared.get(urn)];
+    return withoutPlaceholder(resource, restoreInputs(resource, inputs, declared), { declared, outputs });
   }
 
   /** Validates the inputs, without I/O. */

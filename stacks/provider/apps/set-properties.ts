@@ -65,6 +65,8 @@ export type SetServices = Readonly<
 
 export interface AppliedSetOutputs extends PendingChanges, AppLocation, SetHistory {
   readonly target: SetTarget;
+  /** The input `access`, if it differs from the output because it has not reached the cluster yet. A secret. */
+  readonly untriedAccess?: string;
   /** The `release` that was last fully applied. */
   readonly applied: string;
   /** The release digest that the live objects should have. Health checks compare against it. */

@@ -144,6 +144,8 @@ export interface Resource<Inputs, Outputs> {
    * print one that it refuses. The program marks a preview with the input `preview`. @default []
    */
   readonly unplannedInputs?: readonly string[];
+  /** A secret input that the state has only among the outputs: in the first of `from` that is not empty. @default - none */
+  readonly inputInOutputs?: { readonly name: string; readonly from: readonly string[] };
   /** The schema that Check validates the inputs with. */
   readonly inputs: Schema;
   /** The resource's ID, which must be known before anything is changed. */

@@ -1,10 +1,11 @@
 import { KeelsonError } from "../../../internal/errors.ts";
+import { withoutPlaceholder } from "./input-in-outputs.ts";
 import type { AnyResource, Migration } from "./resource.ts";
 import type { ResourceState } from "./state.ts";
 import { isValueRecord, unwrapSecret, type Value } from "./values.ts";
 
 type Part = keyof Migration;
-type Formatted = Pick<AnyResource, "type" | "migrations">;
+type Formatted = Pick<AnyResource, "type" | "migrations" | "inputInOutputs">;
 
 /** Holds the format version of stored inputs or outputs. Version 1, of resources without migrations, omits it. */
 const formatKey = "keelsonFormat";
@@ -30,9 +31,13 @@ export function migrate(resource: Formatted, part: Part, value: Value): Value {
     .reduce((before, step) => step[part]?.(before) ?? before, plain);
 }
 
-/** Converts both inputs and outputs to the current format. */
-export function migrateState(resource: Formatted, { id, inputs, outputs }: ResourceState): ResourceState {
-  return { id, inputs: migrate(resource, "inputs", inputs), outputs: migrate(resource, "outputs", outputs) };
+/** Converts both inputs and outputs to the current format, with all inputs in their place. */
+export function migrateState(resource: Formatted, state: ResourceState): ResourceState {
+  const [inputs, outputs] = [
+    migrate(resource, "inputs", state.inputs),
+    migrate(resource, "outputs", state.outputs),
+  ];
+  return { id: state.id, inputs: withoutPlaceholder(resource, inputs, { outputs }), outputs };
 }
 
 function newestOf({ migrations = [] }: Formatted): number {

@@ -118,7 +118,7 @@ function validationHandlers(provider: Provider): object {
       const outputs = fromStruct(request.getOlds());
       const inputs = request.hasOldInputs() ? fromStruct(request.getOldInputs()) : outputs;
       const stored = { id: request.getId(), inputs, outputs };
-      const news = provider.fromEngine(request.getUrn(), fromStruct(request.getNews()));
+      const news = provider.fromEngine(request.getUrn(), fromStruct(request.getNews()), outputs);
       await provider.ensureRead(request.getUrn(), stored, news);
       return toDiffResponse(provider.diff(request.getUrn(), stored, news));
     }),
@@ -137,7 +137,7 @@ function lifecycleHandlers(provider: Provider): object {
     }),
     update: unaryHandler<pb.UpdateRequest>(async (request) => {
       const stored = storedOf(request.getId(), request.getOldInputs(), request.getOlds());
-      const inputs = provider.fromEngine(request.getUrn(), fromStruct(request.getNews()));
+      const inputs = provider.fromEngine(request.getUrn(), fromStruct(request.getNews()), stored.outputs);
       const outcome = await provider.update(targetOf(request), stored, inputs, request.getPreview());
       return fill(new messages.UpdateResponse(), outcome);
     }),

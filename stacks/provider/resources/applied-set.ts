@@ -54,17 +54,20 @@ export const appliedSet: Resource<AppliedSetInputs, AppliedSetOutputs> = {
     "pending",
     "target",
     "access",
+    "untriedAccess",
     "clusterUid",
     "ownerId",
     "awaitedPool",
     "changedAt",
     ...historyOutputs,
   ],
-  optionalOutputs: ["awaitedPool", "changedAt", ...historyOutputs],
-  secretOutputs: ["access", "historyKey", "kept"],
+  optionalOutputs: ["untriedAccess", "awaitedPool", "changedAt", ...historyOutputs],
+  secretOutputs: ["access", "untriedAccess", "historyKey", "kept"],
   // Format 2 has the credentials in the state. An older keelson would use stale ones from the release store.
   // Format 3 has the secret values beside `manifests`. An older keelson would not find them.
-  migrations: [{}, {}],
+  // Format 4 has the credentials only among the outputs.
+  migrations: [{}, {}, {}],
+  inputInOutputs: { name: "access", from: ["untriedAccess", "access"] },
   // `release` ties an update plan to the objects, and the guards tie the credentials to the cluster.
   unplannedInputs: ["access", "manifests", "secretValues"],
   refreshBeforeUpdate: true,
@@ -111,13 +114,8 @@ export const appliedSet: Resource<AppliedSetInputs, AppliedSetOutputs> = {
     // A forced replacement continues the same app.
     const before = call.existing?.id === appliedSet.id(inputs) ? call.existing.outputs : {};
     const kept = pickDefined(before as PriorSet["outputs"], ["access", "clusterUid", "ownerId"]);
-    return {
-      outputs: {
-        ...kept,
-        ...(await deliver(call, inputs, before, { bulk: bulkMode() })),
-        target: setTarget(inputs),
-      },
-    };
+    const outputs = { ...kept, ...(await deliver(call, inputs, before, { bulk: bulkMode() })) };
+    return { outputs: { ...outputs, ...untriedAccess(call, inputs, outputs), target: setTarget(inputs) } };
   },
   // The program must find this set, which may already hold objects of another one.
   unfinishedOutputs: (inputs) => ({ ...pickDefined(inputs, ["access"]), target: setTarget(inputs) }),
@@ -126,14 +124,27 @@ export const appliedSet: Resource<AppliedSetInputs, AppliedSetOutputs> = {
     // A cluster that was unreachable is only retried by its own wave, or by a run that covers all clusters.
     const staysPending = !call.backend.delivery.isWatched(inputs.cluster) && isOnlyPending(inputs, outputs);
     const staysReserved = bulkMode() === "reserve" && isReserved(outputs);
+    const changed = staysPending || staysReserved ? {} : await deliver(call, inputs, outputs, { prior });
     return {
-      ...(!staysPending && !staysReserved && (await deliver(call, inputs, outputs, { prior }))),
+      ...changed,
+      ...untriedAccess(call, inputs, { ...outputs, ...changed }),
       target: setTarget(inputs),
     };
   },
   read: async (call, prior) => ({ ...(await readPending(call, prior)), target: setTarget(prior.inputs) }),
   delete: (call, prior) => removeUnlessGone(call, prior.inputs.cluster, () => removeSet(call, prior)),
 };
+
+/** Keeps the declared credentials for as long as they have not reached the cluster. */
+function untriedAccess(
+  { operation }: Call,
+  { access }: AppliedSetInputs,
+  outputs: Partial<AppliedSetOutputs>,
+): Pick<AppliedSetOutputs, "untriedAccess"> {
+  if (operation.preview || access === undefined) return {};
+  if (access !== outputs.access) return { untriedAccess: access };
+  return outputs.untriedAccess ? { untriedAccess: "" } : {};
+}
 
 function setTarget(inputs: AppliedSetInputs): SetTarget {
   return {

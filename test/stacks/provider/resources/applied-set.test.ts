@@ -2,9 +2,9 @@ import assert from "node:assert/strict";
 import { evaluateObjects } from "../../../../delivery/health/set-health.ts";
 import type { KubeObject } from "../../../../delivery/index.ts";
 import { KeelsonError } from "../../../../internal/errors.ts";
-import { Secret, unknown, type ValueRecord } from "../../../../stacks/provider/core/values.ts";
+import { Secret, unknown, type Value, type ValueRecord } from "../../../../stacks/provider/core/values.ts";
 import { configMap } from "../../../support/delivery/objects.ts";
-import { failureOf, Harness, openText, type State } from "../support/harness.ts";
+import { failureOf, Harness, openText, type State, withFacts } from "../support/harness.ts";
 
 const type = "AppliedSet";
 const first = `sha256:${"1".repeat(64)}`;
@@ -38,7 +38,7 @@ describe("An applied set", () => {
     const { ownerId, history: _history, historyKey: _key, ...others } = outputs as ValueRecord;
     assert.match(ownerId as string, /^[0-9a-f]{32}$/u);
     assert.deepEqual(others, {
-      keelsonFormat: 3,
+      keelsonFormat: 4,
       access,
       clusterUid: "",
       applied: first,
@@ -250,6 +250,58 @@ describe("An applied set", () => {
     }
   });
 
+  describe("with its credentials only among the outputs", () => {
+    const renewed = new Secret(JSON.stringify({ kubeconfig: "new kubeconfig of edge", name: "edge" }));
+    const store = (declared: ValueRecord): Promise<Value> => harness.checkRaw(type, withFacts(declared, {}));
+    const changes = async (state: State, declared: ValueRecord): Promise<readonly string[]> =>
+      (await harness.diff(type, state, await store(declared))).properties;
+
+    it("takes over a state that has them among the inputs, without an update", async () => {
+      const { id, outputs } = await create();
+      const older = { keelsonFormat: 3 };
+      const state = {
+        id,
+        inputs: { ...inputs(), ...older },
+        outputs: { ...(outputs as ValueRecord), ...older },
+      };
+
+      const rewritten = { ...state, inputs: await store(inputs()) };
+
+      assert.notDeepEqual((rewritten.inputs as ValueRecord)["access"], access);
+      assert.deepEqual([await changes(state, inputs()), await changes(rewritten, inputs())], [[], []]);
+      assert.deepEqual(await changes(rewritten, { ...inputs(), access: renewed }), ["access"]);
+    });
+
+    it("keeps new ones apart until they have reached the cluster", async () => {
+      const created = await create();
+      const stored = await store({ ...inputs(), access: renewed });
+      const update = async (state: State): Promise<State> => ({
+        ...state,
+        inputs: stored,
+        outputs: (await harness.update(type, state, stored)).outputs,
+      });
+      const credentials = ({ outputs }: State): unknown =>
+        ["access", "untriedAccess"].map((name) => (outputs as ValueRecord)[name]);
+
+      harness.world.delivery.silent.add("edge");
+      const postponed = await update(created);
+      harness.world.delivery.comeBack();
+      const applied = await update(postponed);
+
+      assert.deepEqual(credentials(postponed), [access, renewed]);
+      assert.deepEqual(credentials(applied), [renewed, new Secret("")]);
+    });
+
+    it("can be deleted although they have never reached the cluster", async () => {
+      const stored = await store(inputs());
+      harness.world.delivery.silent.add("edge");
+      const { id, outputs } = await harness.create(type, stored);
+      harness.world.delivery.comeBack();
+
+      await harness.delete(type, { id, inputs: stored, outputs });
+    });
+  });
+
   describe("on an unreachable cluster", () => {
     it("is a pending change that does not fail the run, and that the next run applies", async () => {
       harness.world.delivery.silent.add("edge");
@@ -261,7 +313,8 @@ describe("An applied set", () => {
       assert.deepEqual(others, {
         pending: [{ host: "edge", what: `apply release ${first}`, kind: "postponed", release: first }],
         target,
-        keelsonFormat: 3,
+        untriedAccess: access,
+        keelsonFormat: 4,
       });
       assert.match(harness.notes.join("\n"), /"edge" is unreachable, so the next run will apply its release/);
       assert.deepEqual((await harness.diff(type, state, inputs())).properties, ["pending"]);
