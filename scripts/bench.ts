@@ -12,6 +12,7 @@ const benchmarks: Readonly<Record<string, string>> = {
   ha: "Failover when each control-plane host loses power",
   hardening: 'A new cluster with and without hardening: "cis"',
   hosted: "Start-up time and memory of hosted control planes",
+  "one-app": "A new image for one app among many, beside helmfile and an earlier release",
   release: "A release of many objects, beside kubectl",
   scoreboard: "One app in three libraries, checked by independent tools",
   since: "The current code beside an earlier commit",

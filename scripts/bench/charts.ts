@@ -1,18 +1,11 @@
 import { execFile } from "node:child_process";
-import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { mkdtemp, rm } from "node:fs/promises";
 import { cpus, loadavg, tmpdir } from "node:os";
-import { delimiter, join, resolve as absolute } from "node:path";
-import { setTimeout as pause } from "node:timers/promises";
+import { join } from "node:path";
 import { parseArgs, promisify } from "node:util";
-import { text } from "../../internal/kube/model/fields.ts";
-import { resolvePulumi } from "../../internal/toolchain/index.ts";
-import { resolve } from "../../internal/toolchain/resolve.ts";
-import { defaultKubernetes } from "../../internal/toolchain/versions.ts";
-import { enterOwnNetwork } from "../../test/support/harness/own-network.ts";
-import { ControlledCluster } from "../../test/support/kube/controlled-cluster.ts";
-import { resolveApiServer } from "../../test/tools/checkers.ts";
 import type { ChartsSettings } from "./charts-program/index.ts";
+import { chartsIn, leaveNetwork, startQuietCluster, untilApplied } from "./support/chart-lab.ts";
+import { type Cost, measure, medianCost } from "./support/children-cost.ts";
 import { describeCost, pulumiCost } from "./support/command-cost.ts";
 import { packedProgram } from "./support/packed-program.ts";
 import { print, root } from "./support/rivals.ts";
@@ -27,53 +20,23 @@ const { values, positionals } = parseArgs({
   allowPositionals: true,
   options: { runs: { type: "string", default: "3" } },
 });
-const source = absolute(process.env["INIT_CWD"] ?? "", positionals[0] ?? "");
-const charts = readdirSync(source)
-  .filter((name) => existsSync(join(source, name, "Chart.yaml")))
-  .map((name) => ({
-    name,
-    chart: join(source, name),
-    valuesFiles: [join(source, `${name}.values.yaml`)].filter((path) => existsSync(path)),
-  }));
-if (charts.length === 0) throw new Error(`"${source}" has no folder with a Chart.yaml`);
-
-// The API server calls the charts' webhooks at the addresses of Services, which may exist on this computer's network.
-// The new process needs the benchmark's name, which bench.ts has taken from the arguments.
-process.argv.splice(2, 0, "charts");
-await enterOwnNetwork(async () => {
-  await resolveApiServer(defaultKubernetes);
-  await resolvePulumi({ providerOnDemand: true });
-  await resolve("helm");
-  await packedProgram("charts-program");
-});
-process.env["PATH"] = `${(await resolve("helm")).directory}${delimiter}${process.env["PATH"] ?? ""}`;
+const charts = chartsIn(positionals[0]);
+await leaveNetwork("charts", () => packedProgram("charts-program"));
 const programs = {
   floor: await packedProgram("floor-program"),
   charts: await packedProgram("charts-program"),
 };
 const stack = `bench-${process.pid}`;
 const folder = await mkdtemp(join(tmpdir(), "keelson-bench-charts-"));
-const cluster = await ControlledCluster.start();
-// The pods of hooks end, also those that restart on failure.
-cluster.statusOf = (pod) =>
-  Promise.resolve(
-    text(pod, "spec.restartPolicy") === "Always"
-      ? { phase: "Running", isReady: true }
-      : { phase: "Succeeded" },
-  );
-// The emulated kubelet lists all pods each time, which would take processor time from what is measured.
-cluster.onPods = () => pause(2000);
+const cluster = await startQuietCluster();
 const settings: ChartsSettings = { kubeconfigPath: cluster.server.kubeconfigPath, charts };
-
-interface Cost {
-  readonly seconds: number;
-  readonly processorSeconds: number;
-}
 
 try {
   for (const program of ["floor", "charts"] as const) await pulumi(program, "stack", "init");
   await pulumi("floor", "up", "--yes", "--skip-preview");
-  const up = await measure(() => applyAll(3));
+  const up = await measure(() =>
+    untilApplied(() => pulumi("charts", "up", "--yes", "--skip-preview", "--parallel=2")),
+  );
   const failures: unknown[] = [];
   const previewAll = (): Promise<void> =>
     pulumi("charts", "preview", "--expect-no-changes").catch((error: unknown) => void failures.push(error));
@@ -85,9 +48,9 @@ try {
       preview: await measure(previewAll),
     });
   }
-  const helm = median(rounds.map((each) => each.helm));
-  const start = median(rounds.map((each) => each.start));
-  const preview = median(rounds.map((each) => each.preview));
+  const helm = medianCost(rounds.map((each) => each.helm));
+  const start = medianCost(rounds.map((each) => each.start));
+  const preview = medianCost(rounds.map((each) => each.preview));
   const row = (what: string, of: (unit: keyof Cost) => number): readonly string[] => [
     what,
     of("seconds").toFixed(1),
@@ -122,43 +85,10 @@ async function pulumi(program: keyof typeof programs, ...words: readonly string[
   process.stderr.write(`${program}: pulumi ${words.join(" ")}: ${describeCost(cost)}\n`);
 }
 
-/** The API server shares the processors, and may miss the deadline for establishing many large CRDs. */
-async function applyAll(attempts: number): Promise<void> {
-  try {
-    await pulumi("charts", "up", "--yes", "--skip-preview", "--parallel=2");
-  } catch (error) {
-    if (attempts === 1) throw error;
-    process.stderr.write(`${String(error)}\nRunning it again. The table will show the sum\n`);
-    await applyAll(attempts - 1);
-  }
-}
-
 async function templateAll(): Promise<void> {
   for (const { name, chart, valuesFiles } of charts) {
     const flags = [`--namespace=${name}`, "--kube-version=1.35.0", "--include-crds"];
     const args = ["template", name, chart, ...flags, ...valuesFiles.map((path) => `--values=${path}`)];
     await promisify(execFile)("helm", args, { maxBuffer: Infinity });
   }
-}
-
-async function measure(work: () => Promise<void>): Promise<Cost> {
-  const [began, used] = [performance.now(), secondsOfChildren()];
-  await work();
-  return { seconds: (performance.now() - began) / 1000, processorSeconds: secondsOfChildren() - used };
-}
-
-/** The CPU time of the processes that have ended, by proc(5). Sampling would miss most runs of helm. */
-function secondsOfChildren(): number {
-  const stat = readFileSync("/proc/self/stat", "utf8");
-  const [user, system] = stat
-    .slice(stat.lastIndexOf(")") + 2)
-    .split(" ")
-    .slice(13, 15);
-  return (Number(user) + Number(system)) / 100;
-}
-
-function median(costs: readonly Cost[]): Cost {
-  const of = (unit: keyof Cost): number =>
-    costs.map((each) => each[unit]).toSorted((a, b) => a - b)[Math.floor(costs.length / 2)] ?? NaN;
-  return { seconds: of("seconds"), processorSeconds: of("processorSeconds") };
 }

@@ -16,6 +16,7 @@ import { print, root } from "./support/rivals.ts";
  */
 const { values } = parseArgs({
   options: {
+    // With --releases, several numbers may be given, separated by commas.
     members: { type: "string", default: "100" },
     // How many clusters to measure the "objects" engine with.
     objects: { type: "string", default: "20" },
@@ -53,7 +54,8 @@ for (const signal of ["SIGINT", "SIGTERM"]) process.on(signal, () => undefined);
 try {
   const count = Number(values.members);
   if (values.status) await compareStatus(count);
-  else if (onlyReleases) await compareSizes(values.growth ? [Math.ceil(count / 10), count] : [count]);
+  else if (values.growth) await compareSizes([Math.ceil(count / 10), count]);
+  else if (values.releases) await compareSizes(values.members.split(",").map(Number));
   else {
     spawnSync(process.execPath, [join(root, "scripts/bench/fleet-plan.ts")], { stdio: "inherit" });
     await releaseToAll(count);
