@@ -47,6 +47,23 @@ export function contentDigest({ id }: ChartSource): string | undefined {
   return hash.digest("hex");
 }
 
+/** Whether a local chart has changed since this process began. A program that writes a chart may soon reuse its folder. */
+export function isNewlyWritten({ id }: ChartSource): boolean {
+  const isNew = (path: string): boolean => {
+    const stats = statSync(path);
+    if (stats.ctimeMs >= performance.timeOrigin) return true;
+    return (
+      stats.isDirectory() && readdirSync(path).some((name) => name !== ".git" && isNew(join(path, name)))
+    );
+  };
+  try {
+    return isAbsolute(id) && isNew(id);
+  } catch {
+    // Helm may ignore the file that cannot be read.
+    return true;
+  }
+}
+
 type Test = (content: Buffer) => boolean;
 
 function mayHave(source: ChartSource, name: string, test: Test): boolean {

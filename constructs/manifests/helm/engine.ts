@@ -17,6 +17,8 @@ export interface ChartEngine {
   readonly runsHooksByPhase: boolean;
   /** Returns a late value for each open field of a chart, by the field's ID. */
   readonly complete: (chart: OpenChart) => ReadonlyMap<string, Late<unknown>>;
+  /** Takes a function that waits for helm and adds a chart's objects, and calls it before the app is used. @default - the constructor waits */
+  readonly postpone?: ((complete: () => void) => void) | undefined;
   /** Takes a chart that calls `lookup`, and finishes it before the app is used. @default - no cluster can answer */
   readonly defer?: ((chart: PendingChart) => void) | undefined;
 }

@@ -10,6 +10,7 @@ import { addObjects } from "../add-objects.ts";
 import { analyse, type Analysis, outline, type Outline } from "./analysis.ts";
 import { apiVersionsAt } from "./api-versions.ts";
 import { openChart } from "./chart-source.ts";
+import { isNewlyWritten } from "./chart-text.ts";
 import { resultOf } from "./cluster-answers.ts";
 import { analyseDeferred, identityOf, withoutAnswers } from "./deferred.ts";
 import { reportDifferences } from "./differences.ts";
@@ -25,6 +26,7 @@ import { verifyDecrypted } from "./real-values.ts";
 import { isFromCrdsFolder, Renders } from "./renders.ts";
 import { addProvisional } from "./replace-objects.ts";
 import { findHelm } from "./run-helm.ts";
+import { beforeChildrenAreUsed, startSideBySide } from "./side-by-side.ts";
 import { type ChartObject, phasesOf, type Release } from "./template.ts";
 import {
   type ChartInputs,
@@ -51,6 +53,8 @@ import { readValuesFile, reportCiphertext, withDecrypted } from "./values-files.
  */
 export class HelmChart extends Construct {
   #objects: readonly ApiObject[] = [];
+  /** Set while helm runs beside the charts of other apps. */
+  #awaitHelm: (() => void) | undefined;
   /** The findings about the rendered chart, which may come after the constructor has returned. */
   readonly #rendered = new Draft(this);
 
@@ -67,6 +71,7 @@ export class HelmChart extends Construct {
    * they are rendered as if `lookup` found nothing.
    */
   get objects(): readonly ApiObject[] {
+    this.#awaitHelm?.();
     return this.#objects;
   }
 
@@ -86,21 +91,36 @@ export class HelmChart extends Construct {
     if (draft.hasErrors) return;
     // The program may change its object before the last render.
     const inputs = { values: copyValues(values), regenerate, late };
-    this.#addOrDefer(this.#release(props, files, engine), inputs, engine);
+    this.#start(this.#release(props, files, engine), inputs, engine);
   }
 
-  #addOrDefer(release: Release, inputs: ChartInputs, engine: ChartEngine | undefined): void {
-    const { offline, lookups } = outlineOffline(release, inputs, engine);
-    if (engine?.defer !== undefined && lookups.length > 0) {
-      engine.defer(this.#pending({ release, inputs, offline }, lookups, engine));
+  #start(release: Release, inputs: ChartInputs, engine: ChartEngine | undefined): void {
+    const work = (): Examined => examine(release, inputs, engine);
+    if (engine?.postpone === undefined || isNewlyWritten(release.source)) {
+      this.#add(work(), inputs, engine);
       return;
     }
-    const analysis = KeelsonError.is(offline)
-      ? offline
-      : resultOf(() => analyseOnce(release, inputs, engine));
-    if (KeelsonError.is(analysis)) throw withoutAnswers(analysis, lookups);
-    verifyDecrypted(analysis, inputs);
-    this.#objects = addObjects(this, this.#complete(analysis, inputs, engine));
+    const started = startSideBySide(engine.renders, work);
+    if (started.isDone()) {
+      this.#add(started.result(), inputs, engine);
+      return;
+    }
+    const complete = (): void => this.#awaitHelm?.();
+    const stopWatching = beforeChildrenAreUsed(this.node, complete);
+    this.#awaitHelm = () => {
+      // A chart that has failed keeps failing, so that it never passes for one without objects.
+      const examined = started.result();
+      this.#awaitHelm = undefined;
+      stopWatching();
+      this.#add(examined, inputs, engine);
+    };
+    engine.postpone(complete);
+  }
+
+  #add(examined: Examined, inputs: ChartInputs, engine: ChartEngine | undefined): void {
+    if ("analysis" in examined)
+      this.#objects = addObjects(this, this.#complete(examined.analysis, inputs, engine));
+    else engine?.defer?.(this.#pending(examined.chart, examined.lookups, engine));
   }
 
   #pending(chart: LookingChart, lookups: readonly Lookup[], engine: ChartEngine): PendingChart {
@@ -167,6 +187,21 @@ export class HelmChart extends Construct {
       upgradeHooks: [],
     };
   }
+}
+
+/** A chart is either analysed, or needs its cluster for that. */
+type Examined =
+  | { readonly analysis: Analysis }
+  | { readonly chart: LookingChart; readonly lookups: readonly Lookup[] };
+
+function examine(release: Release, inputs: ChartInputs, engine: ChartEngine | undefined): Examined {
+  const { offline, lookups } = outlineOffline(release, inputs, engine);
+  if (engine?.defer !== undefined && lookups.length > 0)
+    return { chart: { release, inputs, offline }, lookups };
+  const analysis = KeelsonError.is(offline) ? offline : resultOf(() => analyseOnce(release, inputs, engine));
+  if (KeelsonError.is(analysis)) throw withoutAnswers(analysis, lookups);
+  verifyDecrypted(analysis, inputs);
+  return { analysis };
 }
 
 /** A chart may fail only because `lookup` has found nothing. */

@@ -49,7 +49,7 @@ export function secretPath(index: number): string {
   return `/dev/fd/${3 + index}`;
 }
 
-/** Starts a job. The returned function waits for its outcome, or interrupts the `work` of `withoutBlocking`. */
+/** Starts a job. The returned function waits for its outcome, or interrupts the `work` of `withoutBlocking` or `untilPaused`. */
 export function startJob(job: Job): () => Outcome {
   const { port1: port, port2: reply } = new MessageChannel();
   const isDone = new Int32Array(new SharedArrayBuffer(4));
@@ -57,27 +57,43 @@ export function startJob(job: Job): () => Outcome {
   (thread ??= startThread()).postMessage({ ...job, prefix: `/${randomUUID()}`, reply, isDone }, [reply]);
   if (job.folder !== undefined) folders.push(job.folder);
   let outcome: Outcome | undefined;
-  return () => {
+  const wait = (): Outcome => {
     if (outcome !== undefined) return outcome;
-    if (!mayBlock)
+    if (waiting === "pause" && Atomics.load(isDone, 0) === 0) throw new Pause(wait);
+    if (waiting === "interrupt")
       throw new Interruption(once(port, "message").then(([sent]) => (outcome = sent as Outcome)));
     Atomics.wait(isDone, 0, 0, 2 * timeoutMs);
     return (outcome = (receiveMessageOnPort(port)?.message as Outcome | undefined) ?? { isTimedOut: true });
   };
+  return wait;
+}
+
+/** Runs `work` until it needs a job that has not ended, and then returns a function that waits for that job. */
+export function untilPaused(work: () => void): (() => unknown) | undefined {
+  waiting = "pause";
+  try {
+    work();
+    return undefined;
+  } catch (error) {
+    if (error instanceof Pause) return error.wait;
+    throw error;
+  } finally {
+    waiting = "block";
+  }
 }
 
 /** Runs `work` again after each interruption. It must have no effects, and must remember the jobs that it starts. */
 export async function withoutBlocking<Result>(work: () => Result): Promise<Result> {
   for (;;) {
     let awaited: Promise<unknown>;
-    mayBlock = false;
+    waiting = "interrupt";
     try {
       return work();
     } catch (error) {
       if (!(error instanceof Interruption)) throw error;
       awaited = error.until;
     } finally {
-      mayBlock = true;
+      waiting = "block";
     }
     await awaited;
   }
@@ -95,7 +111,16 @@ export class Interruption extends Error {
 
 export const timeoutMs = 300_000;
 
-let mayBlock = true;
+class Pause extends Error {
+  readonly wait: () => unknown;
+
+  constructor(wait: () => unknown) {
+    super("A chart waits for helm");
+    this.wait = wait;
+  }
+}
+
+let waiting: "block" | "interrupt" | "pause" = "block";
 let thread: Worker | undefined;
 const folders: string[] = [];
 

@@ -3,13 +3,18 @@ import * as pulumi from "@pulumi/pulumi";
 import { minorOf } from "../../../clusters/kubernetes-versions.ts";
 import type { Profile } from "../../../clusters/profile.ts";
 import { Application, type ClusterSetService, useClusterSet } from "../../../constructs/index.ts";
-import { type PendingChart, useChartEngine } from "../../../constructs/manifests/helm/engine.ts";
+import {
+  type ChartEngine,
+  type PendingChart,
+  useChartEngine,
+} from "../../../constructs/manifests/helm/engine.ts";
 import { KeelsonError } from "../../../internal/errors.ts";
 import { collectedNeeds } from "../../../internal/toolchain/air-gap/needs.ts";
 import { pickDefined } from "../../../internal/validation/pick-defined.ts";
 import { renamed } from "../../../internal/validation/renamed.ts";
 import type { Cluster } from "../../cluster/cluster.ts";
 import { checkAtExit } from "../../guard/check-removed.ts";
+import { ProgramRun } from "../../guard/program-run.ts";
 import { parseUrn } from "../../pulumi-internals/urn.ts";
 import type { ServiceAddress, Services } from "../../rendering/addresses.ts";
 import { LateValues } from "../../rendering/late-values.ts";
@@ -83,21 +88,15 @@ export class Workload extends pulumi.ComponentResource {
       this.addresses = skipped.addresses as pulumi.Output<Addresses>;
       return;
     }
-    const built = placeOn(name, args.clusters, this.#deployer.lock, this.#deployer.runsOn).map((each) =>
-      this.#build(each),
-    );
-    if (built[0] !== undefined) this.#deployer.declareProbes?.(built[0].namespace);
-    if (built.some(({ charts }) => charts.length > 0)) {
-      const deployed = this.#deployLater(built);
+    const { built, deployed } = this.#start();
+    if (deployed !== undefined) {
       const outputs = deployed.then((each) => each.outputs);
       this.#registered = outputs;
       this.addresses = pulumi.output(deployed.then(({ addresses }) => addresses));
       this.registerOutputs(outputs);
       return;
     }
-    const rendered = this.#render(built);
-    for (const { cluster, plan, late } of rendered)
-      declareImages({ name, resource: this }, cluster.name, plan.objects, late);
+    const rendered = this.#renderWithImages(built);
     if (collectedNeeds() !== undefined) {
       // `keelson bundle create` needs only the images. The engines would read the cluster and write to the release store.
       this.addresses = pulumi.output(pulumi.unknown) as unknown as pulumi.Output<Addresses>;
@@ -120,6 +119,46 @@ export class Workload extends pulumi.ComponentResource {
   /** Pulumi stores a component's outputs even if it is no target, so a skipped one registers none. */
   protected override registerOutputs(outputs?: pulumi.Inputs | Promise<pulumi.Inputs>): void {
     if (!this.#isSkipped) super.registerOutputs(outputs);
+  }
+
+  /** Runs the app function for each cluster. With `deployed`, the app waits for its charts. */
+  #start(): { readonly built: readonly PlacedApp[]; readonly deployed?: Promise<WorkloadOutputs> } {
+    const { clusters, clusterSet } = this.#args;
+    const { lock, runsOn } = this.#deployer;
+    const postponed: (() => void)[] = [];
+    // The apps of a ClusterSet must claim their exports in the program's order.
+    const mayPostpone = this.#shared.engine.name === "set" && clusterSet === undefined;
+    const postpone = mayPostpone ? (complete: () => void) => void postponed.push(complete) : undefined;
+    const built = placeOn(this.#name, clusters, lock, runsOn).map((each) => this.#build(each, { postpone }));
+    if (built[0] !== undefined) this.#deployer.declareProbes?.(built[0].namespace);
+    if (postponed.length > 0) return { built, deployed: this.#deployAfterHelm(built, postponed) };
+    return looksUp(built) ? { built, deployed: this.#deployLater(built) } : { built };
+  }
+
+  /**
+   * Waits for helm once the program has declared the Workloads that follow, so that their charts render meanwhile. That is
+   * still before any guard runs, because those first await the state.
+   */
+  async #deployAfterHelm(
+    built: readonly PlacedApp[],
+    postponed: readonly (() => void)[],
+  ): Promise<WorkloadOutputs> {
+    await Promise.resolve();
+    try {
+      for (const complete of postponed) complete();
+      if (!looksUp(built)) return this.#deploy(this.#renderWithImages(built));
+    } catch (error) {
+      ProgramRun.current().failure ??= error as Error;
+      throw error;
+    }
+    return this.#deployLater(built);
+  }
+
+  #renderWithImages(built: readonly PlacedApp[]): readonly CheckedApp[] {
+    const rendered = this.#render(built);
+    for (const { cluster, plan, late } of rendered)
+      declareImages({ name: this.#name, resource: this }, cluster.name, plan.objects, late);
+    return rendered;
   }
 
   /** Other components are told now what they may need to know before the clusters have answered. */
@@ -148,11 +187,17 @@ export class Workload extends pulumi.ComponentResource {
     return { addresses, outputs: Promise.resolve(outputs).then((more) => ({ addresses, ...more })) };
   }
 
-  #build(placed: PlacedCluster<Cluster>, profile = placed.cluster.profile): PlacedApp {
+  #build(
+    placed: PlacedCluster<Cluster>,
+    {
+      profile = placed.cluster.profile,
+      postpone,
+    }: { readonly profile?: Profile } & Pick<ChartEngine, "postpone">,
+  ): PlacedApp {
     const { cluster, replicas, isWanted } = placed;
     const { name, labels } = cluster;
     const { clusterSet, allowRemoval = false } = this.#args;
-    const helm = { renders: this.#renders, runsHooksByPhase: this.#shared.engine.runsHooksByPhase };
+    const helm = { renders: this.#renders, runsHooksByPhase: this.#shared.engine.runsHooksByPhase, postpone };
     const late = new LateValues(cluster.digestKey);
     const target = { cluster, late, parent: this };
     const charts: PendingChart[] = [];
@@ -189,7 +234,7 @@ export class Workload extends pulumi.ComponentResource {
       );
       return undefined;
     }
-    const built = this.#build(placed, { ...profile, kubernetes });
+    const built = this.#build(placed, { profile: { ...profile, kubernetes } });
     await finishCharts(built);
     const rendered = { ...built, ...built.render() };
     checkFindings(`deploy workload "${this.#name}" to cluster "${name}", which stays on ${kubernetes}`, [
@@ -241,6 +286,10 @@ type PlacedApp = WaitingApp & BuiltApp & Pick<CheckedApp, "isWanted" | "renderIf
 interface CheckedApp extends RenderedApp {
   readonly isWanted: boolean;
   readonly imports: readonly ClusterSetService[];
+}
+
+function looksUp(built: readonly PlacedApp[]): boolean {
+  return built.some(({ charts }) => charts.length > 0);
 }
 
 function whenKnown<Result>(

@@ -8,6 +8,7 @@ import { EngineProject } from "../../support/engine/project.ts";
 import { useFileTrees } from "../../support/harness/file-tree.ts";
 import { describeLong } from "../../support/harness/long.ts";
 import { type RealApiServer, startRealApiServer } from "../../support/kube/real-api-server.ts";
+import { ServedCluster } from "../../support/kube/served-cluster.ts";
 import { skipPreview } from "../../support/engine/skip-preview.ts";
 
 const found = 'found: {{ lookup "v1" "Namespace" "" "default" | empty | not | quote }}';
@@ -42,46 +43,117 @@ const program = (folder: string, charts: object): string => `
   const edge = new ExistingCluster("edge", { kubeconfig: process.env.CLUSTER, profile: { kubernetes: "1.35" } });
   for (const [name, path] of Object.entries(${JSON.stringify(charts)}))
     new Workload(name, { clusters: [edge], app: (chart) => void new HelmChart(chart, name, { chart: path }) });
-  process.env.DECLARED = "yes";
+  queueMicrotask(() => (process.env.DECLARED = "yes"));
   setInterval(() => rmSync("${folder}/asked", { force: true }), 50).unref();`;
+
+/** A render of "first" lasts until the program has declared all Workloads, so it fails if its constructor waits for it. */
+const patientHelm = (helm: string, folder: string): string => `#!/bin/sh
+[ "$1" = template ] && echo "$2" >> ${folder}/renders
+tries=0
+while [ "$2" = first ] && [ ! -e ${folder}/declared ]; do
+  [ $((tries += 1)) -gt 1200 ] && echo "the program waits for this chart" >&2 && exit 1
+  sleep 0.1
+done
+exec ${helm} "$@"
+`;
+
+/** With BROKEN, the ConfigMap "moving" goes from the app "giver" to a chart that cannot be rendered. */
+const sideBySide = (
+  folder: string,
+  charts: Readonly<Record<"first" | "other" | "broken", string>>,
+): string => `
+  import { cpSync, writeFileSync } from "node:fs";
+  import { ApiObject } from "cdk8s";
+  import { HelmChart } from "keelson/constructs";
+  import { ExistingCluster, Workload } from "keelson/stacks";
+  const { first, other, broken } = ${JSON.stringify(charts)};
+  const edge = new ExistingCluster("edge", { kubeconfig: process.env.CLUSTER, profile: { kubernetes: "1.35" } });
+  const workload = (name, app) => new Workload(name, { clusters: [edge], app: (chart) => void app(chart) });
+  workload("first", (chart) => new HelmChart(chart, "first", { chart: first }));
+  if (process.env.BROKEN) workload("broken", (chart) => new HelmChart(chart, "broken", { chart: broken }));
+  workload("giver", (chart) => {
+    if (!process.env.BROKEN) new ApiObject(chart, "moving", { apiVersion: "v1", kind: "ConfigMap", metadata: { name: "moving" } });
+  });
+  workload("second", (chart) => new HelmChart(chart, "second", { chart: other }));
+  writeFileSync("${folder}/declared", "");
+  workload("patched", (chart) => new HelmChart(chart, "patched", { chart: other }).objects[0].metadata.addLabel("by", "objects"));
+  workload("searched", (chart) => {
+    new HelmChart(chart, "searched", { chart: other });
+    chart.node.findAll().findLast(ApiObject.isApiObject).metadata.addLabel("by", "findAll");
+  });
+  for (const name of ["one", "two"]) {
+    cpSync(other, "${folder}/written", { recursive: true });
+    writeFileSync("${folder}/written/values.yaml", "a: " + name);
+    workload(name, (chart) => new HelmChart(chart, name, { chart: "${folder}/written" }));
+  }`;
 
 describeLong("The renders of a program's charts", () => {
   const tree = useFileTrees();
-  let server: RealApiServer;
-  let project: EngineProject | undefined;
+  let server: RealApiServer | ServedCluster;
+  let project: EngineProject;
+  const up = [
+    "up",
+    "--yes",
+    skipPreview({ because: "the test counts the renders of one run of the program" }),
+  ];
 
-  before(async () => {
-    server = await startRealApiServer({ isOneOfMany: true });
+  afterEach(async () => {
+    await server.stop();
+    await project.remove();
   });
 
-  after(async () => {
-    await project?.remove();
-    await server.stop();
+  /** Creates the project, and returns the variables with which it runs a script instead of helm. */
+  async function open(folder: string, script: typeof slowHelm, source: string): Promise<{ PATH: string }> {
+    writeFileSync(join(folder, "helm"), script(join((await resolve("helm")).directory, "helm"), folder));
+    chmodSync(join(folder, "helm"), 0o755);
+    project = await EngineProject.create({ program: source, env: { CLUSTER: server.kubeconfig } });
+    await project.must("prod", ["stack", "init"]);
+    return { PATH: `${folder}${delimiter}${project.environment(folder)["PATH"] ?? ""}` };
+  }
+
+  const read = (namespace: string, resource: string, name = "notes"): Promise<unknown> =>
+    server.client.request({ path: `/api/v1/namespaces/${namespace}/${resource}/${name}` });
+
+  it("run side by side, unless the program needs their objects, and change no app if one fails", async () => {
+    server = await ServedCluster.start();
+    const folder = tree({});
+    const chart = (data: string): string =>
+      writeChart(folder, {
+        "templates/a.yaml": dataTemplate("ConfigMap", "notes", "data", data),
+        "values.yaml": "a: b",
+      });
+    const charts = {
+      first: chart("a: b"),
+      other: chart("a: {{ .Values.a }}"),
+      broken: chart('{{ fail "no way" }}'),
+    };
+    const env = await open(folder, patientHelm, sideBySide(folder, charts));
+
+    await project.must("prod", up, { env });
+    const renders = readFileSync(join(folder, "renders"), "utf8").trim().split("\n");
+    const failed = await project.run("prod", up, { env: { ...env, BROKEN: "yes" } });
+
+    const fields = (path: string, apps: readonly string[]): Promise<readonly string[]> =>
+      Promise.all(apps.map(async (app) => text(await read(app, "configmaps"), path)));
+    assert.deepEqual(await fields("data.a", ["first", "second", "one", "two"]), ["b", "b", "one", "two"]);
+    assert.deepEqual(await fields("metadata.labels.by", ["patched", "searched"]), ["objects", "findAll"]);
+    assert.equal(renders.length, 2 * 6);
+    assert.notEqual(failed.code, 0);
+    assert.equal(failed.output.match(/no way\n.*\[KEELSON_/gu)?.length, 1, failed.output);
+    assert.equal(text(await read("giver", "configmaps", "moving"), "metadata.name"), "moving");
   });
 
   it("leave the program responsive, and are not repeated for equal inputs", async () => {
+    server = await startRealApiServer({ isOneOfMany: true });
     const folder = tree({});
-    writeFileSync(join(folder, "helm"), slowHelm(join((await resolve("helm")).directory, "helm"), folder));
-    chmodSync(join(folder, "helm"), 0o755);
     const charts = Object.entries(templates).map(([name, template]) => [
       name,
       writeChart(folder, { "templates/a.yaml": template }),
     ]);
-    project = await EngineProject.create({
-      program: program(folder, Object.fromEntries(charts) as object),
-      env: { CLUSTER: server.kubeconfig },
-    });
-    const env = { PATH: `${folder}${delimiter}${project.environment(folder)["PATH"] ?? ""}` };
-    await project.must("prod", ["stack", "init"]);
+    const env = await open(folder, slowHelm, program(folder, Object.fromEntries(charts) as object));
 
-    await project.must(
-      "prod",
-      ["up", "--yes", skipPreview({ because: "the test counts the renders of one run of the program" })],
-      { env },
-    );
+    await project.must("prod", up, { env });
 
-    const read = (namespace: string, resource: string): Promise<unknown> =>
-      server.client.request({ path: `/api/v1/namespaces/${namespace}/${resource}/notes` });
     for (const name of ["slow", "wiki"])
       assert.deepEqual(valueAt(await read(name, "configmaps"), "data"), { found: "true" });
     assert.equal(atob(text(await read("random", "secrets"), "data.password")).length, 24);

@@ -20,7 +20,7 @@ import { type FieldValues, generatedValues } from "./generated-secrets.ts";
 import { RenderFolder } from "./render-cache.ts";
 
 /** Where the charts of an app are deployed. */
-export interface ChartTarget extends Pick<ChartEngine, "renders" | "runsHooksByPhase"> {
+export interface ChartTarget extends Pick<ChartEngine, "renders" | "runsHooksByPhase" | "postpone"> {
   readonly workload: string;
   readonly cluster: Cluster;
   readonly late: LateValues;
@@ -31,6 +31,8 @@ export interface ChartTarget extends Pick<ChartEngine, "renders" | "runsHooksByP
 
 /** Completes the charts of one app on one cluster with Pulumi. */
 export function chartEngine(target: ChartTarget): ChartEngine {
+  // Neither mocks nor `keelson bundle create` may contact a cluster, and both expect a finished Workload from its constructor.
+  const isDeployed = !isMocked() && collectedNeeds() === undefined;
   return {
     prepareTool: (name) => (tools[name] ??= prepareToolNow(name)),
     cacheFolder: join(cacheDirectory(), "charts"),
@@ -38,9 +40,8 @@ export function chartEngine(target: ChartTarget): ChartEngine {
     openRenderCache: () => renderCacheOf(target.workload),
     runsHooksByPhase: target.runsHooksByPhase,
     complete: (chart) => complete(chart, target),
-    // Neither mocks nor `keelson bundle create` may contact a cluster.
-    defer:
-      isMocked() || collectedNeeds() !== undefined ? undefined : (chart) => void target.pending.push(chart),
+    postpone: isDeployed ? target.postpone : undefined,
+    defer: isDeployed ? (chart) => void target.pending.push(chart) : undefined,
   };
 }
 
