@@ -2,13 +2,15 @@ import { openSession } from "../../delivery/api/session.ts";
 import { KubeApi } from "../../internal/kube/api.ts";
 import type { KubeClient } from "../../internal/kube/client.ts";
 import { unlessAborted } from "../../internal/waiting/unless-aborted.ts";
+import { checkAdmission } from "./admission.ts";
 import { checkApps, checkSystemServices } from "./apps.ts";
 import { checkBudgets } from "./budgets.ts";
 import type { Checks } from "./checks.ts";
 import { checkApiServices, checkWebhooks } from "./extensions.ts";
 import { checkNodes } from "./nodes.ts";
+import { checkPaths, type OwnCluster } from "./paths/check-paths.ts";
 import type { RecordedApp } from "./recorded.ts";
-import { checkVolumes, type VisitedHost } from "./volumes.ts";
+import { checkVolumes } from "./volumes.ts";
 
 /**
  * Resolves with a client if the API server responds, and records why not otherwise. Close the client when you are done.
@@ -39,14 +41,19 @@ export async function connect(
   return undefined;
 }
 
-/** The checks that work on any cluster. */
+/**
+ * The checks that work on any cluster.
+ *
+ * @param own undefined if the cluster may be shared, so that only the stack's own apps count
+ */
 export async function checkThroughApi(
   checks: Checks,
   client: KubeClient,
   apps: readonly RecordedApp[],
-  hosts: readonly VisitedHost[] = [],
+  own?: OwnCluster,
 ): Promise<void> {
   const { name, signal, support } = checks;
+  const hosts = own?.hosts ?? [];
   const api = new KubeApi(client, signal);
   const session = openSession({ name, client }, [], { signal });
   await Promise.all([
@@ -61,7 +68,12 @@ export async function checkThroughApi(
     checks.run("kube-system", "add-on", () => checkSystemServices(session)),
     checks.run("volumes", "volume", () => checkVolumes(checks, client, hosts)),
     checks.run("PodDisruptionBudgets", "drain-blocked", () => checkBudgets(client, signal)),
-    checkApps(checks, session, apps),
+    checkApps(checks, session, apps, own !== undefined).then((members) =>
+      Promise.all([
+        checkPaths(checks, api, members, own),
+        checks.run("admission", "webhook", () => checkAdmission(session, members)),
+      ]),
+    ),
     support &&
       checks.run("the events for the support bundle", "warning", () =>
         support.addEvents(name, api).then(() => []),

@@ -1,11 +1,11 @@
-import { openSession, type Session, type TargetCluster } from "../../delivery/api/session.ts";
+import type { Session } from "../../delivery/api/session.ts";
 import { appNameOf, listApps } from "../../delivery/health/cluster-apps.ts";
 import { evaluateObjects, evaluateSetHealth, type ObjectHealth } from "../../delivery/health/set-health.ts";
 import { isExemptFromWait } from "../../delivery/health/wait-until-ready.ts";
 import { partOfLabel, readParent } from "../../delivery/inventory/apply-set.ts";
 import { findAllLive, readSet } from "../../delivery/inventory/live-state.ts";
 import { ifForbidden } from "../../internal/kube/errors.ts";
-import { valueAt } from "../../internal/kube/model/fields.ts";
+import { text, valueAt } from "../../internal/kube/model/fields.ts";
 import { DaemonSet, Deployment, Node } from "../../internal/kube/model/kinds.ts";
 import { selectorText } from "../../internal/kube/model/label-selector.ts";
 import {
@@ -16,38 +16,55 @@ import {
   keyOf,
 } from "../../internal/kube/model/object-id.ts";
 import { type KubeObject, nameOf } from "../../internal/kube/model/object.ts";
+import { referencedNames } from "../../internal/kube/model/pod-config.ts";
+import { conditionOf } from "../../internal/kube/model/readiness-conditions.ts";
 import { rolloutOf } from "../../internal/kube/model/readiness-rollout.ts";
-import { type UnreadyPod, unreadyPods } from "../../internal/kube/unready-pods.ts";
+import { lastWarning, type UnreadyPod, unreadyPods } from "../../internal/kube/unready-pods.ts";
+import { shorten } from "../../internal/validation/shorten.ts";
+import { driftOf } from "./app-drift.ts";
 import type { Checks } from "./checks.ts";
 import type { Finding, Subject } from "./finding.ts";
+import { type Member, membersOf } from "./members.ts";
 import type { RecordedApp } from "./recorded.ts";
 
-/** Checks each app on its own, because the credentials may be limited to some namespaces. */
+/**
+ * Checks each app on its own, because the credentials may be limited to some namespaces. Resolves with their objects.
+ *
+ * @param withOthers whether to check the apps of other stacks too
+ */
 export async function checkApps(
   checks: Checks,
   session: Session,
   apps: readonly RecordedApp[],
-): Promise<void> {
-  await Promise.all(
-    apps.map((app) => checks.run(`${app.kind} ${app.name}`, app.kind, () => checkApp(session, app))),
-  );
+  withOthers: boolean,
+): Promise<readonly Member[]> {
+  const members: Member[] = [];
+  const check = (app: RecordedApp): Promise<readonly Finding[]> => checkApp(session, app, members);
+  await Promise.all([
+    ...apps.map((app) => checks.run(`${app.kind} ${app.name}`, app.kind, () => check(app))),
+    withOthers &&
+      checks.run("the apps of other stacks", "app", async () => {
+        const found = await Promise.all((await otherApps(session, apps, checks.signal)).map(check));
+        // An update of this stack cannot restore their objects.
+        return found.flat().filter(({ code, run }) => code !== "KEELSON_DRIFT" || run?.[0] !== "up");
+      }),
+  ]);
+  return members;
 }
 
-/** Checks the sets that other stacks have deployed to the cluster. Only they can restore a missing object. */
-export async function checkOtherApps(
-  cluster: TargetCluster,
+/** The sets that other stacks have deployed to the cluster. */
+async function otherApps(
+  { target }: Session,
   own: readonly RecordedApp[],
   signal: AbortSignal,
-): Promise<readonly Finding[]> {
-  const session = openSession(cluster, [], { signal });
-  const found = (await listApps(cluster, signal)).map(async (parent) => {
+): Promise<readonly RecordedApp[]> {
+  return (await listApps(target, signal)).flatMap((parent) => {
     const { name, namespace = "" } = parent.metadata;
     const isOwn = own.some(({ inventory }) => inventory?.name === name && inventory.namespace === namespace);
     const inventory = { name, namespace };
     if (isOwn || readParent(inventory, parent).kinds.size === 0) return [];
-    return checkApp(session, { name: appNameOf(parent), kind: "app", inventory, objects: [] });
+    return [{ name: appNameOf(parent), kind: "app", inventory, objects: [] }];
   });
-  return (await Promise.all(found)).flat().filter(({ code }) => code !== "KEELSON_DRIFT");
 }
 
 /** Checks what kube-system runs besides apps and add-ons, such as DNS and the pod network. */
@@ -77,15 +94,21 @@ export async function checkSystemServices(session: Session): Promise<readonly Fi
     }));
 }
 
-async function checkApp(session: Session, app: RecordedApp): Promise<readonly Finding[]> {
+async function checkApp(session: Session, app: RecordedApp, members: Member[]): Promise<readonly Finding[]> {
   const where = `${app.kind} ${app.name}`;
   const { live, health, isComplete } = await readApp(session, app);
   session.addSecrets(live);
-  const found = (await findUnhealthy(session, live, health)).map((each) => ({
-    ...findingOf(session, where, each),
-    ...(app.kind === "app" && rankInApp(each)),
-    explainedBy: [...needsOf(each), `objects ${where}` as const],
-  }));
+  const own = membersOf(app, live, isComplete && app.isSettled === true);
+  members.push(...own);
+  const unhealthy = (await findUnhealthy(session, live, health)).map((each) => withWarning(session, each));
+  const found: readonly Finding[] = [
+    ...(await Promise.all(unhealthy)).map((each) => ({
+      ...findingOf(session, where, each),
+      ...(app.kind === "app" && rankInApp(each)),
+      explainedBy: [...needsOf(each), `objects ${where}` as const, ...inputsOf(each)],
+    })),
+    ...own.flatMap((member) => driftOf(member, app.revertsEdits)),
+  ];
   if (isComplete) return found;
   const message = "some objects are missing or belong to another release";
   const fix =
@@ -94,6 +117,32 @@ async function checkApp(session: Session, app: RecordedApp): Promise<readonly Fi
   const role = app.isSettled === true ? ({ kind: "drift", explains: [`objects ${where}`] } as const) : {};
   const run = ["up", "--", "--refresh"] as const;
   return [...found, { code: "KEELSON_DRIFT", kind: "pending", where, message, fix, run, ...role }];
+}
+
+/** Adds why a controller cannot create a pod, a volume or an address. */
+async function withWarning({ api }: Session, unhealthy: Unhealthy): Promise<Unhealthy> {
+  const { object, why, pod } = unhealthy;
+  const { uid, namespace } = object.metadata;
+  const refusal = text(conditionOf(object, "ReplicaFailure"), "message");
+  const isAsked = refusal === "" && pod === undefined && uid !== undefined;
+  const warning = isAsked
+    ? await lastWarning(api, { "involvedObject.uid": uid }, namespace).catch(ifForbidden(undefined))
+    : refusal;
+  return warning ? { ...unhealthy, why: `${why} (${shorten(warning, 500)})` } : unhealthy;
+}
+
+/** An object can fail by an edit of itself or of its configuration and, once it runs, for want of what it calls. */
+function inputsOf({ object, pod }: Unhealthy): readonly Subject[] {
+  const configuration = (["ConfigMap", "Secret"] as const).flatMap((kind) =>
+    referencedNames(valueAt(object, "spec.template.spec"), kind).map((name) =>
+      keyOf({ apiVersion: "v1", kind, metadata: { ...object.metadata, name } }),
+    ),
+  );
+  const isStarted = pod === undefined ? groupOf(object.apiVersion) !== "apps" : pod.container !== undefined;
+  return [
+    ...[keyOf(object), ...configuration].map((key) => `edit ${key}` as const),
+    ...(isStarted ? [`needs ${keyOf(object)}` as const] : []),
+  ];
 }
 
 /** A container that has exited has a cause of its own, unless its kubelet no longer reports. */

@@ -10,7 +10,10 @@ export interface Cause extends Finding {
 /** Orders the findings, drops repeated ones, and folds each into the one that explains it. */
 export function causesOf(findings: readonly Finding[], remarks: readonly Remark[] = []): readonly Cause[] {
   // Several checks can see the same problem.
-  const same = Map.groupBy(causesFirst(findings), ({ where, message }) => `${where}: ${message}`);
+  const same = Map.groupBy(
+    causesFirst(withoutIdleSuspects(findings)),
+    ({ where, message }) => `${where}: ${message}`,
+  );
   const all = [...same.values()].flatMap(([first]) => (first ? [withRemarks(first, remarks)] : []));
   const explaining = Map.groupBy(
     all.flatMap((finding) => subjectsOf(finding).map((subject) => ({ subject, finding }))),
@@ -33,8 +36,19 @@ export function causesOf(findings: readonly Finding[], remarks: readonly Remark[
   }));
 }
 
+function withoutIdleSuspects(findings: readonly Finding[]): readonly Finding[] {
+  const unexplained = new Set(
+    findings.flatMap(({ isSuspect, explainedBy = [] }) => (isSuspect ? [] : explainedBy)),
+  );
+  return findings.filter(
+    (each) => !each.isSuspect || subjectsOf(each).some((subject) => unexplained.has(subject)),
+  );
+}
+
 function subjectsOf(finding: Finding): readonly Subject[] {
-  return [...(isAboutHost(finding) ? [`host ${finding.where}` as const] : []), ...(finding.explains ?? [])];
+  const { where, sparesNode = false, explains = [] } = finding;
+  if (!isAboutHost(finding)) return explains;
+  return [`host ${where}`, ...(sparesNode ? [] : [`kubelet ${where}` as const]), ...explains];
 }
 
 function withRemarks(finding: Finding, remarks: readonly Remark[]): Finding {

@@ -17,6 +17,8 @@ export interface NotChecked {
 export interface TimeLimit {
   /** Aborts when the time for all checks is over. */
   readonly deadline: AbortSignal;
+  /** When that is, as a value of `performance.now()`. Probes stop their retries in time. @default - never */
+  readonly endsAt?: number;
   /** How long a host or an API server may take to respond before it counts as unreachable, in milliseconds. */
   readonly responseMs: number;
 }

@@ -12,7 +12,6 @@ import { accessTo } from "../stack/access.ts";
 import type { StackCluster } from "../stack/clusters.ts";
 import type { OtherCluster } from "../stack/other-clusters.ts";
 import { checkThroughApi, connect } from "./api.ts";
-import { checkOtherApps } from "./apps.ts";
 import type { Checks } from "./checks.ts";
 import { checkControlPlaneDrift, checkServicesDrift, checkWorkerDrift } from "./drift.ts";
 import type { Finding } from "./finding.ts";
@@ -78,7 +77,7 @@ export async function checkOwnCluster(
     checks,
     async () => access && (await openClient(operation, access, { maxWaiting })),
   );
-  const visits = hosts.map((host) => visit(checks, logins, host));
+  const visits = hosts.map((host) => visit(context, logins, host));
   const isHealthy = isControlPlaneHealthy(context, visits);
   const answering = connecting.then((client) => client && access);
   await Promise.all([
@@ -113,9 +112,13 @@ interface Visit extends VisitedHost {
   readonly checked: Promise<void>;
 }
 
-function visit(checks: Checks, logins: Logins, host: ReachableHost): Visit {
+function visit({ checks, known }: Context, logins: Logins, host: ReachableHost): Visit {
   const login = logins.logIn(host);
-  return { host, login, checked: login.then((runner) => runner && checkHost(checks, host, runner)) };
+  return {
+    host,
+    login,
+    checked: login.then((runner) => runner && checkHost(checks, host, runner, known.cluster)),
+  };
 }
 
 async function reachableAmong(visits: readonly Visit[]): Promise<readonly ReachableHost[]> {
@@ -143,8 +146,7 @@ async function checkObjects(
   const { name, signal } = checks;
   try {
     await Promise.all([
-      checkThroughApi(checks, client, apps, visits),
-      checks.run("the apps of other stacks", "app", () => checkOtherApps({ name, client }, apps, signal)),
+      checkThroughApi(checks, client, apps, { network: known.cluster.network, hosts: visits }),
       checks.run("unfinished maintenance", "maintenance", () => checkMaintenance(client, name, signal)),
       checks.run("OIDC issuers", "warning", () => checkIssuers(client, known.cluster, signal)),
     ]);

@@ -63,7 +63,8 @@ const reserveMs = 5000;
 export function timeLimit(seconds: number): TimeLimit {
   const responseMs = Math.min(seconds * 300, 15_000);
   const leftMs = seconds * 1000 - reserveMs - performance.now();
-  return { responseMs, deadline: AbortSignal.timeout(Math.ceil(Math.max(leftMs, responseMs + 2000))) };
+  const allowedMs = Math.ceil(Math.max(leftMs, responseMs + 2000));
+  return { responseMs, deadline: AbortSignal.timeout(allowedMs), endsAt: performance.now() + allowedMs };
 }
 
 /** Checks the computer that runs keelson. */

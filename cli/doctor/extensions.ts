@@ -76,6 +76,7 @@ async function checkWebhook(
       message: `its Service ${namespace}/${name} ${service ? "has no ready pod" : "does not exist"}, so the API server rejects every request that the webhook matches`,
       fix: `Bring back its pods. If they were uninstalled, delete ${kind} "${metadata.name}". Then run doctor again, which shows how to retry the pods that were refused`,
       run: ["kubectl", ...action, `--namespace=${namespace}`],
+      explains: [`webhook ${text(webhook, "name")}`],
     },
   ];
 }

@@ -19,6 +19,7 @@ const kinds = [
   "webhook",
   "add-on",
   "api-service",
+  "path",
   "dependency",
   "app",
   "probe-rejected",
@@ -39,6 +40,10 @@ export interface Finding extends Problem {
   readonly explains?: readonly Subject[];
   /** What it is a consequence of, if another finding explains that. The likeliest comes first. @default - nothing */
   readonly explainedBy?: readonly Subject[];
+  /** Whether it is worth reporting only as the cause of another finding. @default false */
+  readonly isSuspect?: boolean;
+  /** For a finding about a host, whether its Node stays healthy in spite of it. @default false */
+  readonly sparesNode?: boolean;
   /** What the next update would do about it. @default - not known */
   readonly steps?: readonly string[];
   /** The command that fixes it or shows its cause. @default - the command that explains its code */
@@ -51,13 +56,18 @@ export interface Finding extends Problem {
  * What links a cause with its consequences.
  *
  * - `host`, `unit` and `link`, with a host's name: something on it, one of its services, or its path to another host.
+ * - `kubelet`, `disk` and `table`, with the same: something that its Node needs, a file system, or a table of its kernel.
  * - `down`, with the same: it is out of service, so that the user may want to replace it.
  * - `node` and `lost`, with a Node's name: it is unhealthy, or its kubelet does not report.
  * - `claim` and `objects`: a claim's volume, or the objects of an app.
- * - `services`: the objects of the pod network, kube-proxy or CoreDNS.
+ * - `edit` and `needs`, with an object's key: it was changed by hand, or cannot reach what it depends on.
+ * - `webhook`, with its name: it is down.
+ * - `services`: the objects of the pod network, kube-proxy or CoreDNS. `dns`: pods cannot resolve names.
  */
 export type Subject =
   | `${"host" | "unit" | "link" | "down" | "node" | "lost" | "claim" | "objects"} ${string}`
+  | `${"kubelet" | "disk" | "table" | "edit" | "needs" | "webhook"} ${string}`
+  | "dns"
   | "services";
 
 /** What one check knows about a problem that another may find. It is added to the findings that explain `about`. */

@@ -7,15 +7,22 @@ import { checkComponents } from "./components.ts";
 import type { Finding } from "./finding.ts";
 import { checkReboot } from "./reboots.ts";
 import { checkRenewal } from "./renewals.ts";
+import { checkResources } from "./resources.ts";
 import { checkUnits } from "./units.ts";
 import { fullDisk } from "./warnings.ts";
 
 /** Runs the checks that need only this host. */
-export async function checkHost(checks: Checks, host: ReachableHost, runner: Runner): Promise<void> {
+export async function checkHost(
+  checks: Checks,
+  host: ReachableHost,
+  runner: Runner,
+  cluster: StackCluster["cluster"],
+): Promise<void> {
   const { name, role } = host;
   const { signal } = checks;
   const running = [
     checks.run(`the services on ${name}`, "host", () => checkUnits(checks, host, runner)),
+    checks.run(`the resources of ${name}`, "host", () => checkResources(checks, host, runner, cluster)),
     checks.run(`pending reboots of ${name}`, "warning", () => checkReboot(name, runner, signal)),
     checks.run(`certificate renewal on ${name}`, "warning", () => checkRenewal(name, runner, signal)),
   ];
@@ -48,8 +55,10 @@ export async function checkFacts(
     if (!(error instanceof ProblemsError)) throw error;
     return error.problems.map((problem) => ({
       ...problem,
-      ...(problem.code === "KEELSON_HOST_DISK_FULL" &&
-        fullDisk(reachable.find(({ name }) => name === problem.where))),
+      ...(problem.code === "KEELSON_HOST_DISK_FULL" && {
+        ...fullDisk(reachable.find(({ name }) => name === problem.where)),
+        explainedBy: [`disk ${problem.where}` as const],
+      }),
     }));
   }
   return [];

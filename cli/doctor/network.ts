@@ -17,7 +17,8 @@ export async function checkPacketFlow(
 ): Promise<readonly Finding[]> {
   const stop = new AbortController();
   const signal = AbortSignal.any([operation.signal, stop.signal]);
-  const probing = inspectNetwork({ ...operation, signal }, { ...request, waits: false });
+  const { endsAt = Infinity } = checks.limit;
+  const probing = inspectNetwork({ ...operation, signal }, { ...request, waits: false, endsAt });
   const ended = Promise.allSettled([probing]);
   if (!(await isWanted)) {
     stop.abort();
@@ -25,11 +26,17 @@ export async function checkPacketFlow(
     return [];
   }
   const { problems, unknown } = await probing;
-  const found: Finding[] = problems.map(({ between, ...problem }) => ({
-    ...problem,
-    explains: between.map((host) => `link ${host}` as const),
-    explainedBy: [...between.map((host) => `host ${host}` as const), "services"],
-  }));
+  const found: Finding[] = problems.map(({ between, step, ...problem }) => {
+    const node = request.hosts.find(({ name }) => name === problem.where)?.nodeName ?? "";
+    const finding = {
+      ...problem,
+      explains: between.map((host) => `link ${host}` as const),
+      explainedBy: [...between.map((host) => `host ${host}` as const), "services" as const],
+    };
+    if (step === "start") return { ...finding, explains: [`node ${node}`], run: ["logs", problem.where] };
+    // The probes from the apps' pods can name a NetworkPolicy, or the pod of CoreDNS that fails.
+    return step === "dns" ? { ...finding, explainedBy: [...finding.explainedBy, "dns"] } : finding;
+  });
   for (const { where, reason, isRefused } of unknown) {
     if (isRefused === true) found.push(rejected(where, reason));
     else checks.skip(`the network of ${where}`, reason);

@@ -2,10 +2,11 @@ import { maintenanceAnnotation } from "../../bootstrap/core/api/node-settings.ts
 import type { ReachableHost } from "../../bootstrap/index.ts";
 import type { KubeApi } from "../../internal/kube/api.ts";
 import { Node } from "../../internal/kube/model/kinds.ts";
+import type { Condition } from "../../internal/kube/model/object.ts";
 import { isConditionTrue } from "../../internal/kube/model/readiness-conditions.ts";
 import { isLost } from "../../internal/kube/model/readiness-nodes.ts";
-import { badConditions } from "../../internal/kube/node-diagnosis.ts";
-import type { Finding } from "./finding.ts";
+import { shorten } from "../../internal/validation/shorten.ts";
+import type { Finding, Subject } from "./finding.ts";
 import { fullDisk } from "./warnings.ts";
 
 const code = "KEELSON_NODE_NOT_READY";
@@ -28,27 +29,53 @@ export async function checkNodes(api: KubeApi, hosts: readonly ReachableHost[]):
 }
 
 function unhealthy(node: Node, host: ReachableHost | undefined): Finding | undefined {
-  // Managed services add conditions of their own, some of which are true on a healthy node.
-  const failures = ["DiskPressure", "MemoryPressure", "PIDPressure", "NetworkUnavailable"];
-  if (isConditionTrue(node, "Ready") && !failures.some((type) => isConditionTrue(node, type)))
-    return undefined;
+  const abnormal = (node.status?.conditions ?? []).filter((each) =>
+    isAbnormal(each, node, host !== undefined),
+  );
+  const isReady = isConditionTrue(node, "Ready");
+  if (isReady && abnormal.length === 0) return undefined;
   const { name } = node.metadata;
+  const where = host?.name ?? name;
+  const describeNode = ["kubectl", "describe", "node", name] as const;
   return {
     code,
-    where: host?.name ?? name,
-    message: `the node is unhealthy: ${badConditions(node).join("; ") || "it reports no status"}`,
+    where,
+    message: `the node is unhealthy: ${abnormal.map(describe).join("; ") || "it reports no status"}`,
     fix: "Fix the cause that the command shows, or replace the node",
-    run: host ? ["logs", host.name] : ["kubectl", "describe", "node", name],
-    ...linksOf(host?.name ?? name, name, isLost(node)),
-    // Unlike other conditions, this one is the kubelet's measurement of a cause.
-    ...(isConditionTrue(node, "DiskPressure") && { ...fullDisk(host), explainedBy: [] }),
+    run: host ? ["logs", host.name] : describeNode,
+    ...linksOf(where, name, isLost(node)),
+    // The other conditions are measurements, which no difference from the program explains.
+    ...(isReady && { explainedBy: measuredCauses(node, where), run: describeNode }),
+    ...(isConditionTrue(node, "DiskPressure") && { ...fullDisk(host), explainedBy: [`disk ${where}`] }),
   };
+}
+
+function measuredCauses(node: Node, host: string): readonly Subject[] {
+  if (isConditionTrue(node, "NetworkUnavailable")) return [`host ${host}`, `link ${host}`, "services"];
+  return [`disk ${host}`, `table ${host}`];
+}
+
+function describe({ type, status, message, reason }: Condition): string {
+  return `${type} is ${status}: ${shorten(message ?? reason ?? "no reason given", 500)}`;
+}
+
+/** By convention, a condition names a problem, as those of node-problem-detector do, unless it is named like Ready. */
+function isAbnormal(
+  { type, status, lastTransitionTime = "" }: Condition,
+  { metadata }: Node,
+  isOwn: boolean,
+): boolean {
+  if (type === "Ready") return status !== "True";
+  if (/(?<!Not)(?:Ready|Healthy|Available)$/u.test(type)) return status === "False";
+  // Managed services also describe a node with conditions, which it then has from its start.
+  const isInborn = Date.parse(lastTransitionTime) - Date.parse(metadata.creationTimestamp ?? "") < 120_000;
+  return status === "True" && (!isInborn || /Pressure$|^NetworkUnavailable$/u.test(type) || isOwn);
 }
 
 function linksOf(host: string, node: string, isGone: boolean): Pick<Finding, "explains" | "explainedBy"> {
   return {
     explains: [`node ${node}`, `down ${host}`, ...(isGone ? [`lost ${node}` as const] : [])],
-    explainedBy: [`host ${host}`, `link ${host}`, "services"],
+    explainedBy: [`kubelet ${host}`, `link ${host}`, "services"],
   };
 }
 

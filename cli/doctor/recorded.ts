@@ -1,8 +1,9 @@
-import type { Inventory } from "../../delivery/index.ts";
+import type { IgnoredField, Inventory } from "../../delivery/index.ts";
 import { itemsAt, text } from "../../internal/kube/model/fields.ts";
 import type { KubeObject } from "../../internal/kube/model/object.ts";
 import { waitsForWaves } from "../../stacks/provider/apps/set-properties.ts";
 import type { ClusterHostsInputs } from "../../stacks/provider/cluster-rules/cluster-hosts-inputs.ts";
+import type { PackedObjects } from "../../stacks/state/manifests.ts";
 import { type ExportedResource, parseExport } from "../../stacks/pulumi-internals/stack-export.ts";
 import { parseUrn } from "../../stacks/pulumi-internals/urn.ts";
 import { setType } from "../fleet/pulumi/stack-state.ts";
@@ -18,6 +19,12 @@ export interface RecordedApp {
   readonly objects: readonly KubeObject[];
   /** Whether its last update has succeeded and left nothing pending. @default false */
   readonly isSettled?: boolean;
+  /** The objects of its set. @default - they are not in the state */
+  readonly packed?: PackedObjects | undefined;
+  /** The fields that others manage. @default - none */
+  readonly ignore?: readonly IgnoredField[];
+  /** Whether an update reverts every change that was made with kubectl. @default false */
+  readonly revertsEdits?: boolean;
 }
 
 /** The apps and add-ons in a stack export, by cluster. */
@@ -31,8 +38,17 @@ export function recordedApps(exported: string): ReadonlyMap<string, readonly Rec
         .map(({ inputs }) => inputs as KubeObject)
         .filter((each) => text(each, "metadata.name") !== ""),
       isSettled: own.flatMap(workOf).length === 0,
+      ...settingsOf(own.find(({ type }) => type === setType)?.inputs),
     })),
   );
+}
+
+function settingsOf(inputs: unknown): Pick<RecordedApp, "packed" | "ignore" | "revertsEdits"> {
+  return {
+    packed: text(inputs, "manifests") === "" ? undefined : (inputs as PackedObjects),
+    ignore: itemsAt(inputs, "ignore") as readonly IgnoredField[],
+    revertsEdits: text(inputs, "addedFields") === "remove" && ["", "correct"].includes(text(inputs, "drift")),
+  };
 }
 
 /** The work that earlier updates have postponed or not finished, by cluster. */

@@ -134,6 +134,15 @@ const cases: Readonly<Record<string, Case>> = {
     script: whole("inspection/facts/volume-folders.sh", { FOLDERS: ["/var/volumes/a"] }),
     read: (output) => (output.trim() === "unknown" ? undefined : output),
   },
+  "the node's resources": {
+    prepare: (tree) => {
+      tree.write(["/var/lib/kubelet/a"]).stub("timeout", '[ "$1" = 6 ] || echo 4096 10 0 10 0');
+      tree.stub("stat", "echo 7");
+    },
+    script: whole("inspection/facts/resources.sh", { FOLDERS: ["/var/lib/kubelet"] }),
+    // What is not measured is left out, and never reported as sufficient.
+    read: (output) => /^disk .*/m.exec(output)?.[0],
+  },
   "the services' journals": {
     prepare: (tree) => {
       tree.stub("systemctl", "echo ActiveState=failed").stub("date", "echo 1000").stub("journalctl", "");

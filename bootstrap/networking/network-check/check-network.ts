@@ -22,6 +22,11 @@ export interface NetworkCheckRequest {
   readonly only?: readonly string[];
   /** Whether nodes have just been changed, so that the check waits for those that are still starting. @default true */
   readonly waits?: boolean;
+  /**
+   * Makes the check a diagnosis that is needed at this value of `performance.now()`. It then also sends packets of full
+   * size, and reports each node on which no pod starts. @default - it is the check of an update
+   */
+  readonly endsAt?: number;
 }
 
 /** What a check has found. The network is known to work only if both lists are empty. */
@@ -94,7 +99,7 @@ async function findProblems(
   client: KubeClient,
   request: Check,
 ): Promise<readonly NetworkProblem[]> {
-  const { cluster, hosts, only, warn, waits = true } = request;
+  const { cluster, hosts, only, warn, endsAt, waits = true } = request;
   const { signal } = operation;
   const isChecked = ({ name }: { readonly name: string }): boolean => only?.includes(name) ?? true;
   const ring = await findRing(operation, client, request, isChecked);
@@ -107,7 +112,7 @@ async function findProblems(
   const pods = Promise.allSettled([
     findPodProblems(
       { ...operation, signal: AbortSignal.any([signal, stop.signal]) },
-      { cluster, client, warn, nodes: podNodes(ring, isChecked), startMs: waits ? 180_000 : 30_000 },
+      { cluster, client, warn, endsAt, nodes: podNodes(ring, isChecked), startMs: waits ? 180_000 : 30_000 },
     ),
   ]);
   try {
@@ -116,7 +121,7 @@ async function findProblems(
     const allowlist = cluster.network.cni === "canal" && { allowlistMs: 25_000 + 2000 * hosts.length };
     const links = linksIn(ring, isChecked);
     const blocked = await unlessObstructed(
-      findBlockedPorts({ cluster, bundle, links, signal, warn, ...allowlist }),
+      findBlockedPorts({ cluster, bundle, links, signal, warn, endsAt, ...allowlist }),
       (reason) => {
         warn(cluster.name, `the ports were not probed: ${reason}`);
       },

@@ -11,6 +11,8 @@ const code = "KEELSON_NETWORK_BLOCKED";
 export interface NetworkProblem extends Problem {
   /** The names of the hosts at its two ends. The cause may be on either. */
   readonly between: readonly [from: string, to: string];
+  /** What a pod of the check has failed at. @default - the probe came from a host */
+  readonly step?: PodProbe["kind"] | "start";
 }
 
 export interface PortProbe extends Probe {
@@ -48,7 +50,7 @@ export function blockedForwarding({ from, to, port }: Probe, { podCidr }: Networ
 
 /** Traffic from the check's pod on one host. */
 export interface PodProbe {
-  readonly kind: "pod" | "service" | "dns";
+  readonly kind: "pod" | "large" | "service" | "dns";
   readonly from: ProbeHost;
   /** The host of the pod that should answer. For DNS it is not known, and this is `from`. */
   readonly to: ProbeHost;
@@ -70,6 +72,10 @@ export function failedPodTraffic(
       `reach a pod on ${addressed(to)} at ${address}, TCP ${port}${carrierOf(network)}`,
       podFix(probe, network),
     ],
+    large: [
+      `exchange packets of full size with a pod on ${addressed(to)}${carrierOf(network)}: small packets pass and large ones are lost, so the MTU between the hosts is too small`,
+      `Restore the MTU of the interfaces, switches and VPNs between ${from.name} and ${to.name}, and remove any firewall rule that drops large packets. If that path cannot carry more, lower network.mtu, and restart the pods`,
+    ],
     service: [
       `reach a pod on ${to.name} through a Service at ${address}, TCP ${port}`,
       `Check the log of ${network.proxyMode === "none" ? "your CNI plugin" : "kube-proxy"} on ${from.name}, and that ${firewallOf(from)} allows forwarding from ${podCidrOf(probe, network)}`,
@@ -80,7 +86,19 @@ export function failedPodTraffic(
     ],
   }[kind] as [string, string];
   const message = [`a pod on ${addressed(from)} cannot ${what}`, ...unready].join("; ");
-  return { code, where: from.name, between: [from.name, to.name], message, fix };
+  return { code, where: from.name, between: [from.name, to.name], message, fix, step: kind };
+}
+
+/** @param why what the pod's status and events say */
+export function stuckPod({ name }: ProbeHost, why: string): NetworkProblem {
+  return {
+    code: "KEELSON_NODE_NOT_READY",
+    where: name,
+    between: [name, name],
+    step: "start",
+    message: `a new pod does not start on this node: ${why}`,
+    fix: "Fix the cause that the message or the log names. If there is none, restart containerd and the kubelet on the host, which keeps its pods running",
+  };
 }
 
 const providerFirewall = "your provider's firewall or security group, and in any router between the hosts";

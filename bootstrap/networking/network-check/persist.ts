@@ -8,10 +8,16 @@ export interface Attempts<Item, Failure extends Item> {
   readonly attempt: (items: readonly Item[], seconds: number) => Promise<readonly Failure[]>;
   /** How long after the start these failures are still tried again, before `timeoutScale` is applied. */
   readonly retryForMs: (failures: readonly Failure[]) => number | Promise<number>;
+  /** When the result is needed, as a value of `performance.now()`. It shortens `retryForMs`. @default - never */
+  readonly endsAt?: number | undefined;
 }
 
 /** On an overloaded host, one attempt can take longer than the whole deadline. */
 const minAttempts = 3;
+/** A failure that has lasted for less is no result, however little time is left. */
+const minRetryMs = 5000;
+/** The last attempt, and the cleanup after it. */
+const finishMs = 6000;
 
 /**
  * Tries each item until it has passed once, and returns those that never did. Packets get lost, and rules reach the
@@ -19,7 +25,7 @@ const minAttempts = 3;
  */
 export async function persist<Item, Failure extends Item>(
   items: readonly Item[],
-  { signal, attempt, retryForMs }: Attempts<Item, Failure>,
+  { signal, attempt, retryForMs, endsAt = Infinity }: Attempts<Item, Failure>,
 ): Promise<readonly Failure[]> {
   const start = performance.now();
   let failures = items.length === 0 ? [] : await attempt(items, 1);
@@ -28,7 +34,8 @@ export async function persist<Item, Failure extends Item>(
   for (let count = 1; failures.length > 0; count += 1) {
     if (count >= minAttempts) {
       longestMs = Math.max(longestMs, await retryForMs(failures));
-      if (performance.now() - start > scaled(longestMs)) break;
+      const availableMs = Math.max(minRetryMs, endsAt - finishMs - start);
+      if (performance.now() - start > Math.min(scaled(longestMs), availableMs)) break;
     }
     await pause(count < minAttempts ? 100 : 1000, signal);
     throwIfAborted(signal, "check the network");

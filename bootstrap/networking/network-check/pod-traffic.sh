@@ -1,34 +1,39 @@
-# Sends traffic from the network namespace of a pod. The images that every node has contain no client.
+# Sends traffic from the network namespaces of pods. Their images may contain no client.
 #
 # Variables:
-#   POD_ADDRESS  the pod's IP address
+#   SOURCES       the IP addresses of the pods that send
 #   SECONDS_EACH  how long to wait for each answer
-#   DNS_QUERY    a DNS query, with octal escapes for printf
 
 export LC_ALL=C
 
-# probe_from_pod [KIND ADDRESS PORT]...: prints the kind of each probe that was answered.
-probe_from_pod() {
-  find_namespace || {
-    echo "no mounted network namespace has the pod's address $POD_ADDRESS" >&2
-    return 1
-  }
-  while [ $# -gt 0 ]; do
-    case $1 in
-      dns) resolves "$2" "$3" && echo "$1" ;;
-      *) connects "$2" "$3" && echo "$1" ;;
-    esac 2>/dev/null </dev/null &
-    shift 3
+# send_all [NUMBER SOURCE KIND ADDRESS PORT DATA]...: sends all probes at once, and prints each one's number with
+# its result. A probe that cannot run has none. SOURCE is one of SOURCES, or "host".
+send_all() {
+  namespace=/proc/self/ns/net
+  start_probes host "$@"
+  left=$SOURCES
+  # containerd mounts a pod's namespace in /run/netns or in its own state folder. The check's pod is among the newest.
+  for namespace in $(findmnt -rn -t nsfs -o TARGET | tac); do
+    [ -n "$left" ] || break
+    addresses=$(nsenter --net="$namespace" ip -o address show 2>/dev/null)
+    wanted=$left left=
+    for source in $wanted; do
+      case $addresses in
+        *" $source/"*) start_probes "$source" "$@" ;;
+        *) left="$left $source" ;;
+      esac
+    done
   done
   wait
 }
 
-# containerd mounts a pod's namespace in /run/netns or in its own state folder. The pod is among the newest.
-find_namespace() {
-  for namespace in $(findmnt -rn -t nsfs -o TARGET | tac); do
-    case $(nsenter --net="$namespace" ip -o address show 2>/dev/null) in *" $POD_ADDRESS/"*) return 0 ;; esac
+start_probes() {
+  own=$1
+  shift
+  while [ $# -gt 0 ]; do
+    [ "$2" != "$own" ] || echo "$1 $("send_$3" "$4" "$5" "$6" 2>/dev/null </dev/null)" &
+    shift 6
   done
-  return 1
 }
 
 in_pod() {
@@ -37,17 +42,45 @@ in_pod() {
   nsenter --net="$namespace" timeout "$SECONDS_EACH" bash -c "$code" - "$@"
 }
 
-connects() {
+# Opens a connection, and sends nothing.
+send_tcp() {
   # shellcheck disable=SC2016 # The inner shell expands its arguments.
-  in_pod 'exec 3<>"/dev/tcp/$1/$2"' "$@"
+  said=$(in_pod 'exec 3<>"/dev/tcp/$1/$2"' "$@" 2>&1)
+  case $?:$said in
+    0:*) echo answered ;;
+    *refused*) echo refused ;;
+    124:* | *connect:*) echo unanswered ;;
+  esac
 }
 
-# bash writes line by line, so dd joins the query into one datagram. The answer must have no error code in its
-# fourth byte, and a record count in its eighth.
-resolves() {
+# DATA is a query, with octal escapes. bash writes line by line, so dd joins it into one datagram.
+send_dns() {
   # shellcheck disable=SC2016 # The inner shell expands its arguments.
-  ask='exec 3<>"/dev/udp/$1/$2" && printf "$3" | dd obs=512 >&3 && dd bs=512 count=1 <&3'
-  # shellcheck disable=SC2046 # Each byte is one word.
-  set -- $(in_pod "$ask" "$@" "$DNS_QUERY" | od -An -v -tu1)
-  [ $# -gt 12 ] && [ $(($4 % 16)) = 0 ] && [ "$8" -gt 0 ]
+  said=$(in_pod 'exec 3<>"/dev/udp/$1/$2" && printf "$3" | dd obs=512 status=none >&3 &&
+    dd bs=512 count=1 status=none <&3 | od -An -v -tx1 -w512' "$@" 2>&1)
+  case $?:$said in
+    124:* | *:*connect:* | *:*dd:*) echo unanswered ;;
+    0:?*) echo "answered$said" ;;
+  esac
+}
+
+# DATA is the start of a DNS query over TCP that ends with 20000 bytes of padding, which CoreDNS sends back. So
+# packets of full size travel in both directions.
+send_large() {
+  # shellcheck disable=SC2016 # The inner shell expands its arguments.
+  said=$(in_pod 'exec 3<>"/dev/tcp/$1/$2" && { printf "$3" && head -c 20000 /dev/zero; } >&3 &&
+    head -c 20000 <&3 | wc -c' "$@")
+  case $?:$said in
+    0:20000) echo answered ;;
+    124:*) echo unanswered ;;
+  esac
+}
+
+# Asks the host's own name servers for the name in DATA.
+send_lookup() {
+  timeout "$SECONDS_EACH" getent -s dns ahosts "$3." >/dev/null
+  case $? in
+    0) echo answered ;;
+    2 | 124) echo unanswered ;;
+  esac
 }

@@ -1,21 +1,25 @@
 import { nthAddress, parseCidr } from "../../../clusters/cidr.ts";
-import type { Cluster, Network } from "../../../clusters/cluster.ts";
+import type { Cluster } from "../../../clusters/cluster.ts";
 import { KubeApi } from "../../../internal/kube/api.ts";
 import type { KubeClient } from "../../../internal/kube/client.ts";
 import { Pod, type Service } from "../../../internal/kube/model/kinds.ts";
 import { hasEnded } from "../../../internal/kube/model/pod-state.ts";
 import { describePods, isUnready, unreadyPods } from "../../../internal/kube/unready-pods.ts";
-import { shellFile } from "../../../internal/shell/shell-file.ts";
 import { scaled } from "../../../internal/waiting/timeout-scale.ts";
 import type { Operation } from "../../core/host/operation.ts";
-import { blockedForwarding, failedPodTraffic, type PodProbe, type NetworkProblem } from "./explain.ts";
+import {
+  blockedForwarding,
+  failedPodTraffic,
+  type PodProbe,
+  type NetworkProblem,
+  stuckPod,
+} from "./explain.ts";
 import { onHosts, type Probe, type ProbeContext, type ProbeHost, sendProbes } from "./packets.ts";
 import { nextIn } from "./peers.ts";
 import { persist } from "./persist.ts";
+import { type Reply, sendFromPods } from "./pod-requests.ts";
 import { CheckPods, type PodAddresses, podPort } from "./pods.ts";
 import { unlessObstructed } from "./unknown.ts";
-
-const library = shellFile(import.meta.url, "./pod-traffic.sh");
 
 export interface PodCheck extends Pick<ProbeContext, "warn"> {
   readonly cluster: Cluster;
@@ -24,10 +28,15 @@ export interface PodCheck extends Pick<ProbeContext, "warn"> {
   readonly nodes: ReadonlyMap<string, ProbeHost>;
   /** How long the pods, and the system pods that they need, may take to start. */
   readonly startMs: number;
+  /** As in the check's request. */
+  readonly endsAt?: number | undefined;
 }
 
 /** How long rules may take to reach a node whose system pods are ready. */
 const retryForMs = 15_000;
+
+/** How many of the following nodes each one exchanges large packets with. That covers every pair of seven nodes. */
+const largePeers = 3;
 
 /** After an API server's restart, kube-proxy's watches back off for up to a minute, and it misses the new Service. */
 const retryServiceForMs = 75_000;
@@ -64,17 +73,24 @@ async function probeWith(
   operation: Operation,
   check: PodCheck,
 ): Promise<readonly NetworkProblem[]> {
-  const { cluster, nodes, startMs, warn } = check;
+  const { cluster, nodes, startMs, warn, endsAt } = check;
   const service = await pods.create([...nodes.keys()], cluster.network.ipv6 !== undefined);
   const policies = await pods.policies();
-  const addresses = await pods.addresses(startMs, (why) => {
+  const log = (why: string): void => {
     operation.log(cluster.name, why);
+  };
+  const patienceMs = endsAt && Math.min(Math.max(endsAt - performance.now() - 4000, 8000), startMs - 5000);
+  const addresses = await pods.addresses(startMs, log, patienceMs);
+  const stuck = [...nodes].flatMap(([node, host]) => {
+    const outcome = addresses.get(node);
+    return typeof outcome === "object" && "why" in outcome ? [stuckPod(host, outcome.why)] : [];
   });
+  if (stuck.length > 0) return stuck;
   const running = new Map<ProbeHost, PodAddresses>();
   for (const [node, host] of nodes) {
     const outcome = addresses.get(node) ?? "the pod was deleted";
     if (typeof outcome === "string") warn(host.name, notProbed(outcome));
-    else running.set(host, outcome);
+    else if (!("why" in outcome)) running.set(host, outcome);
   }
   const scene = { ...check, service, running, isSelected: policies.length > 0, signal: operation.signal };
   const fromPods = await probeFromPods(scene);
@@ -126,11 +142,29 @@ function podProbesOf(scene: Scene): readonly PodProbe[] {
           ? undefined
           : ({ kind: "pod", from, to: next, address, port: podPort } as const),
       ),
+      ...(scene.endsAt === undefined ? [] : largeProbesOf(from, running)),
       ...clusterIps.map((address) => backend && ({ kind: "service", from, ...backend, address } as const)),
       range && { kind: "dns", from, to: from, address: nthAddress(range, 10), port: 53 },
     ];
     return probes.filter((probe) => typeof probe === "object");
   });
+}
+
+/** A probe covers both directions, so each pair of nodes needs one. */
+function largeProbesOf(from: ProbeHost, running: Scene["running"]): readonly PodProbe[] {
+  const ring = [...running.keys()];
+  // Size is the cause only if a small packet passes, which the next node is probed for anyway.
+  const kindsFor = (to: ProbeHost): readonly PodProbe["kind"][] =>
+    to === nextIn(ring, from) ? ["large"] : ["pod", "large"];
+  const count = Math.min(largePeers, Math.floor(ring.length / 2));
+  return Array.from({ length: count }, (_, index) => index + 1)
+    .filter((steps) => steps * 2 < ring.length || ring.indexOf(from) < steps)
+    .map((steps) => nextIn(ring, from, steps))
+    .flatMap((to) =>
+      (running.get(to) ?? []).flatMap((address) =>
+        address === undefined ? [] : kindsFor(to).map((kind) => ({ kind, from, to, address, port: podPort })),
+      ),
+    );
 }
 
 async function probeFromPods(scene: Scene): Promise<readonly NetworkProblem[]> {
@@ -139,6 +173,7 @@ async function probeFromPods(scene: Scene): Promise<readonly NetworkProblem[]> {
   let startingMs = 0;
   const failures = await persist(podProbesOf(scene), {
     signal,
+    endsAt: scene.endsAt,
     attempt: async (probes, seconds) => {
       const senders = [...new Set(probes.map(({ from }) => from))];
       const own = (host: ProbeHost): PodProbe[] => probes.filter(({ from }) => from === host);
@@ -165,7 +200,7 @@ async function probeFromPods(scene: Scene): Promise<readonly NetworkProblem[]> {
 
 /** Services and DNS need the pod network, and DNS needs Services. */
 function firstCause(failures: readonly PodProbe[]): string | undefined {
-  return ["pod", "service", "dns"].find((each) => failures.some(({ kind }) => kind === each));
+  return ["pod", "large", "service", "dns"].find((each) => failures.some(({ kind }) => kind === each));
 }
 
 const systemPods = "k8s-app in (canal,kube-proxy,kube-dns)";
@@ -182,38 +217,24 @@ async function unanswered(
   host: ProbeHost,
   probes: readonly PodProbe[],
   seconds: number,
-  { cluster, running, signal }: Scene,
+  { cluster, running, signal, warn }: Scene,
 ): Promise<readonly PodProbe[]> {
-  const stdin = library.call(
-    ["probe_from_pod", ...probes.flatMap((probe) => [labelOf(probe), probe.address, probe.port])],
-    {
-      POD_ADDRESS: running.get(host)?.[0],
-      SECONDS_EACH: scaled(seconds),
-      DNS_QUERY: dnsQuery(cluster.network),
-    },
-  );
-  const answered = (await host.runner.run("sh -s", { stdin, signal })).stdout.split("\n");
-  return probes.filter((probe) => !answered.includes(labelOf(probe)));
+  const source = running.get(host)?.[0];
+  const name = `kubernetes.default.svc.${cluster.network.dnsDomain}`;
+  const requests = probes.map(({ kind, address, port }) => {
+    const common = { source, address, port };
+    return kind === "dns"
+      ? { ...common, kind, name }
+      : { ...common, kind: kind === "large" ? kind : ("tcp" as const) };
+  });
+  const replies = await sendFromPods(host.runner, requests, seconds, signal);
+  if (replies.some(({ result }) => result === "unknown"))
+    warn(host.name, notProbed("a probe could not be sent from the pod's network namespace"));
+  return probes.filter((_, index) => hasFailed(replies[index]));
 }
 
-function labelOf({ kind, address }: PodProbe): string {
-  return address.includes(":") ? `${kind}-ipv6` : kind;
-}
-
-/** A query for the A record of the API's Service (RFC 1035, section 4.1), with octal escapes. */
-function dnsQuery({ dnsDomain }: Network): string {
-  const labels = `kubernetes.default.svc.${dnsDomain}`.split(".").filter(Boolean);
-  const header = [0, 1, 1, 0, 0, 1, 0, 0, 0, 0, 0, 0];
-  const bytes = [
-    ...header,
-    ...labels.flatMap((label) => [label.length, ...Buffer.from(label)]),
-    0,
-    0,
-    1,
-    0,
-    1,
-  ];
-  return bytes.map((byte) => `\\${byte.toString(8).padStart(3, "0")}`).join("");
+function hasFailed({ result, dns }: Reply = { result: "unknown" }): boolean {
+  return result === "answered" ? dns?.addresses.length === 0 : result !== "unknown";
 }
 
 /**

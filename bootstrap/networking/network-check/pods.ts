@@ -16,7 +16,8 @@ import { partAt } from "../../../internal/kube/model/manifest-fields.ts";
 import type { KubeObject } from "../../../internal/kube/model/object.ts";
 import type { ContainerStatus } from "../../../internal/kube/model/types/pods.ts";
 import { networkCheckLabel } from "../../../internal/kube/pods-to-evict.ts";
-import { describePods, unreadyPods } from "../../../internal/kube/unready-pods.ts";
+import { describePods, lastWarning, unreadyPods } from "../../../internal/kube/unready-pods.ts";
+import { shorten } from "../../../internal/validation/shorten.ts";
 import { scaled } from "../../../internal/waiting/timeout-scale.ts";
 import { waitFor } from "../../../internal/waiting/wait.ts";
 import { onHosts } from "./packets.ts";
@@ -95,13 +96,17 @@ export class CheckPods {
   /**
    * Waits until all pods run that can, and returns for each node its pod's addresses, or why it has none.
    *
+   * @param patienceMs after this long, a pod counts as stuck if it has a warning or lags far behind the others
    * @throws KeelsonError KEELSON_TIMEOUT or KEELSON_NODE_NOT_READY with the reason why a pod does not start
    */
   addresses(
     deadlineMs: number,
     onWaiting: (why: string) => void,
-  ): Promise<ReadonlyMap<string, PodAddresses | string>> {
+    patienceMs = Infinity,
+  ): Promise<ReadonlyMap<string, PodAddresses | StuckPod | string>> {
     const found = new Map<string, PodAddresses | string>();
+    const start = performance.now();
+    let progressAt = start;
     return waitFor({
       what: "the pods of the network check to start",
       deadlineMs,
@@ -109,14 +114,19 @@ export class CheckPods {
       signal: this.#signal,
       probe: async (signal) => {
         const api = new KubeApi(this.#client, signal);
+        const mayGiveUp = performance.now() - start > patienceMs && performance.now() - progressAt > lagMs;
+        const starting: Pod[] = [];
         for (const pod of await api.list(Pod, { namespace, labels: this.#selector })) {
           const node = pod.spec?.nodeName ?? "";
           // A node that has just failed may have been Ready when the check began.
-          const outcome = outcomeOf(pod) ?? found.get(node) ?? nodeObstacle(await api.get(Node, node), true);
-          if (outcome === undefined) return undefined;
-          found.set(node, outcome);
+          const outcome =
+            outcomeOf(pod) ?? found.get(node) ?? (await obstacleOf(api, node, starting, mayGiveUp));
+          if (outcome === undefined) starting.push(pod);
+          else if (found.size < found.set(node, outcome).size) progressAt = performance.now();
         }
-        return found;
+        if (starting.length === 0) return found;
+        const stuck = mayGiveUp ? await stuckAmong(api, starting, found.size > 0) : [];
+        return stuck.length === 0 ? undefined : new Map<string, StuckPod>(stuck);
       },
       diagnose: async (signal) =>
         describePods(await unreadyPods(this.#client, { labelSelector: this.#selector, signal })).join("; "),
@@ -146,6 +156,38 @@ export class CheckPods {
 
 /** A pod's primary address, and its IPv6 address in a dual-stack cluster. */
 export type PodAddresses = readonly [primary: string, ipv6: string | undefined];
+
+/** A pod that its node has accepted, and does not start. */
+export interface StuckPod {
+  readonly why: string;
+}
+
+/** On a busy cluster, the pods start one after the other. */
+const lagMs = 5000;
+
+/** While the check waits for one pod anyway, it reads no further Nodes. */
+async function obstacleOf(
+  api: KubeApi,
+  node: string,
+  starting: readonly Pod[],
+  mayGiveUp: boolean,
+): Promise<string | undefined> {
+  return starting.length === 0 || mayGiveUp ? nodeObstacle(await api.get(Node, node), true) : undefined;
+}
+
+/** Without a warning, and without another pod to compare with, the cluster may only be slow. */
+async function stuckAmong(
+  api: KubeApi,
+  pods: readonly Pod[],
+  isLagging: boolean,
+): Promise<readonly (readonly [node: string, StuckPod])[]> {
+  const found = pods.map(async ({ metadata, spec }) => {
+    const warning = await lastWarning(api, { "involvedObject.name": metadata.name }, namespace);
+    const why = warning ?? (isLagging ? "it reports no error, and the pods on other nodes have started" : "");
+    return why === "" ? [] : [[spec?.nodeName ?? "", { why: shorten(why, 500) }] as const];
+  });
+  return (await Promise.all(found)).flat();
+}
 
 /** A running pod's addresses, or why it cannot run. Undefined while it starts. */
 function outcomeOf(pod: Pod): PodAddresses | string | undefined {

@@ -13,6 +13,8 @@ export interface PortCheck extends ProbeContext {
   readonly links: readonly (readonly [from: ProbeHost, to: ProbeHost])[];
   /** How long the hosts' allowlists may take to admit a node. @default - they cannot know it, and may drop its packets */
   readonly allowlistMs?: number;
+  /** As for `persist`. @default - never */
+  readonly endsAt?: number | undefined;
 }
 
 /** Enough for lost packets. A firewall does not change its mind. */
@@ -20,9 +22,10 @@ const retryForMs = 5000;
 
 /** Probes the required ports on each link, and returns a problem for each that is blocked. */
 export async function findBlockedPorts(check: PortCheck): Promise<readonly NetworkProblem[]> {
-  const { allowlistMs, signal } = check;
+  const { allowlistMs, signal, endsAt } = check;
   const blocked = await persist(probesOf(check), {
     signal,
+    endsAt,
     attempt: async (probes, seconds) =>
       (await sendProbes(probes, seconds, check)).filter(
         (each) => each.fate !== "passed" && !(allowlistMs === undefined && awaitsAllowlist(each)),

@@ -40,6 +40,7 @@ export interface Condition {
   readonly reason?: string;
   readonly message?: string;
   readonly lastHeartbeatTime?: string;
+  readonly lastTransitionTime?: string;
 }
 
 /** An owner of this object. The garbage collector deletes the object with its owners. */

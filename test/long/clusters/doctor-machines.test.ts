@@ -6,6 +6,7 @@ import { join } from "node:path";
 import type { Diagnosis } from "../../../cli/doctor/diagnose.ts";
 import { readKubeconfig } from "../../../internal/kube/kubeconfig.ts";
 import type { Settings } from "../../e2e/programs/ha/index.ts";
+import { setRules } from "../../support/clusters/drop-rules.ts";
 import { MetalStack } from "../../support/clusters/metal-stack.ts";
 import { ExaminedCluster } from "../../support/doctor/examined-cluster.ts";
 import { faultTitles } from "../../support/doctor/plan-faults.ts";
@@ -91,6 +92,44 @@ describe("keelson doctor on local machines", function () {
       await isHealthy();
     });
   }
+
+  it("notices that only large packets between the hosts are lost", async () => {
+    await setRules(stack.runner("w1"), "input", "udp dport 8472 meta length > 1400 drop");
+
+    const [first] = await doctor();
+
+    await setRules(stack.runner("w1"));
+    assert.match(first!.message, /packets of full size .* MTU/);
+  });
+
+  const edits = {
+    selector: `patch service demo -p '{"spec":{"selector":{"app.kubernetes.io/name":"typo"}}}'`,
+    targetPort: `patch service demo --type json -p '[{"op":"replace","path":"/spec/ports/0/targetPort","value":81}]'`,
+    "spec.ingress": `patch networkpolicy demo --type json -p '[{"op":"remove","path":"/spec/ingress"}]'`,
+  };
+  for (const [field, edit] of Object.entries(edits)) {
+    it(`names the edit that cuts off an app whose pods are ready, and its command reverts it: ${field}`, async () => {
+      await stack.run("cp1", `${kubectl} -n demo ${edit}`);
+
+      const [first] = await doctor();
+
+      assert.ok(first?.message.includes(field), JSON.stringify(first));
+      assert.partialDeepStrictEqual(first?.consequences, [{ code: "KEELSON_NETWORK_BLOCKED" }]);
+      await stack.up(settings(), "--refresh");
+      await isHealthy();
+    });
+  }
+
+  it("names a container runtime that hangs, and its command restarts it", async () => {
+    await stack.run("w1", "kill -STOP $(systemctl show -p MainPID --value containerd)");
+
+    const [first] = await doctor();
+
+    await stack.run("w1", "systemctl restart containerd");
+    assert.match(first!.message, /^containerd.service is running, but does not answer/);
+    assert.match(first!.command, /systemctl restart containerd/);
+    await isHealthy();
+  });
 
   it("quotes the error with which a worker's kubelet exits", async () => {
     const checkpoint = "/var/lib/kubelet/cpu_manager_state";

@@ -130,6 +130,48 @@ describe("keelson doctor with a real API server", function () {
     });
   });
 
+  it("names a webhook whose pods are ready, but which the API server cannot call", async () => {
+    const rules = [{ apiGroups: [""], apiVersions: ["v1"], resources: ["pods"], operations: ["CREATE"] }];
+    // The server's own certificate is not among those that it trusts.
+    const clientConfig = { url: server.access.url };
+    const webhook = {
+      name: "pods.example.test",
+      rules,
+      clientConfig,
+      sideEffects: "None",
+      admissionReviewVersions: ["v1"],
+    };
+    await create(kinds.ValidatingWebhookConfiguration, "untrusted", { webhooks: [webhook] });
+
+    const problems = problemsIn(await keelson("doctor --json --timeout 300"));
+
+    const { message, command } = problems.find(({ where }) => where === "webhook pods.example.test")!;
+    assert.match(message, /cannot call it.*x509/);
+    assert.match(succeed(await shell(command)).stdout, /untrusted +pods.example.test/);
+    await api.delete(kinds.ValidatingWebhookConfiguration, "untrusted");
+  });
+
+  it("names an edit as the cause of a failing app, and a workload that was scaled to zero", async () => {
+    const kubectl = `npx keelson kubectl --cwd ${project.folder} --stack dev dev -n shop`;
+    succeed(
+      await shell(
+        `${kubectl} set image deployment/web web=example.test/app:typo && ${kubectl} scale statefulset/db --replicas=0`,
+      ),
+    );
+
+    const drift = problemsIn(await keelson("doctor --json --timeout 300")).filter(
+      ({ kind }) => kind === "drift",
+    );
+
+    assert.deepEqual(drift.map(({ message }) => message).sort(), [
+      "Deployment shop/web differs from the program: kubectl has set spec.template.spec.containers[web].image",
+      "StatefulSet shop/db was scaled to zero with kubectl",
+    ]);
+    await project.must("dev", ["up", "--yes", "--refresh"]);
+    const { spec } = await api.read(kinds.Deployment, { namespace, name: "web" });
+    assert.equal(spec.template.spec?.containers?.[0]?.image, "example.test/app:1");
+  });
+
   it("deletes kubectl's credentials if the terminal is closed", async () => {
     const { stdout, output } = await shell(
       `npx keelson kubectl --cwd ${project.folder} --stack dev dev hangup`,

@@ -257,6 +257,7 @@ const usualOutputs: Readonly<Record<string, string>> = {
   "boot-state.sh": "bootId 1\nbootTime 1\nkernel 6.1.0-18-amd64\n",
   "status.sh": "",
   "unit-journals.sh": "",
+  "resources.sh": "",
   "sample-rules.sh": "",
   "component-states.sh": "",
 };

@@ -169,10 +169,14 @@ export class MemoryCluster {
       .map(([, object]) => object);
   }
 
-  #create(collection: string, wanted: KubeObject, { fieldManager = "" }: RecordedRequest["query"]): Answer {
+  #create(
+    collection: string,
+    wanted: KubeObject,
+    { fieldManager = "", dryRun }: RecordedRequest["query"],
+  ): Answer {
     const path = `${collection}/${wanted.metadata.name}`;
     if (this.objects.has(path)) return refusal(409, "AlreadyExists");
-    return { body: this.#keep(path, mergeUpdated(undefined, wanted, fieldManager), false) };
+    return { body: this.#keep(path, mergeUpdated(undefined, wanted, fieldManager), dryRun === "All") };
   }
 
   /** Pulumi's Kubernetes provider takes over kubectl's fields with a JSON patch. No other one is supported. */

@@ -10,6 +10,7 @@ export interface Service extends NamespacedObject {
     readonly ports?: readonly {
       readonly name?: string;
       readonly port?: number;
+      readonly targetPort?: number | string;
       readonly nodePort?: number;
       readonly protocol?: string;
     }[];

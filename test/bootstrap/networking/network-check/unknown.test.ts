@@ -47,7 +47,10 @@ describe("the network check of a cordoned node", () => {
     };
     const runner = new FakeRunner("w1").when(
       ["true", ""],
-      ["sh -s", isBlocked ? "joined" : "joined\nservice\ndns"],
+      [
+        "sh -s",
+        `joined\n${["0", "1"].map((number) => `${number} ${isBlocked ? "un" : ""}answered\n`).join("")}`,
+      ],
     );
     const warnings: string[] = [];
     const { operation } = operationOn([], {

@@ -1,0 +1,36 @@
+import { keyOf } from "../../internal/kube/model/object-id.ts";
+import type { KubeObject } from "../../internal/kube/model/object.ts";
+import { concealedValues, unpackManifests } from "../../stacks/state/manifests.ts";
+import { changedFields } from "./edits.ts";
+import type { RecordedApp } from "./recorded.ts";
+
+/** A live object that a program declares. */
+export interface Member {
+  /** `app shop` or `add-on gateway`. */
+  readonly app: string;
+  readonly object: KubeObject;
+  /** The fields that someone has set with kubectl, and the declared ones that are gone. */
+  readonly changes: { readonly edited: readonly string[]; readonly removed: readonly string[] };
+  /** The app's secret values that are not in a Secret. */
+  readonly concealed: readonly string[];
+}
+
+/** @param isCurrent whether the live objects are those of the release in the state. Pure. */
+export function membersOf(
+  app: RecordedApp,
+  live: readonly KubeObject[],
+  isCurrent: boolean,
+): readonly Member[] {
+  const { kind, name, packed, inventory, ignore = [] } = app;
+  const declared = new Map(
+    (packed && isCurrent ? unpackManifests(packed) : []).map((each) => [keyOf(each), each]),
+  );
+  const concealed = concealedValues(packed ?? {});
+  return live.map((object) => {
+    const { namespace, ...metadata } = object.metadata;
+    const unplaced =
+      namespace === inventory?.namespace ? declared.get(keyOf({ ...object, metadata })) : undefined;
+    const changes = changedFields(object, declared.get(keyOf(object)) ?? unplaced, ignore);
+    return { app: `${kind} ${name}`, object, changes, concealed };
+  });
+}

@@ -1,0 +1,259 @@
+import assert from "node:assert/strict";
+import type { Cause } from "../../cli/doctor/causes.ts";
+import { Shop, shopAddresses as at, shopPolicy } from "../support/doctor/shop.ts";
+import { FakeRunner } from "../support/ssh/fake-runner.ts";
+
+const db = { matchLabels: { app: "db" } };
+const addresses = { kubernetes: "10.96.0.1", db: at.dbService, mail: at.mail };
+
+/** The real packets are in test/long/network/app-paths.test.ts. */
+describe("the paths of an app that doctor follows", () => {
+  let shop: Shop;
+  /** `source kind address:port` of each probe, with the name of a DNS query. */
+  let sent: string[];
+  let lost: RegExp | undefined;
+
+  beforeEach(() => {
+    shop = new Shop();
+    sent = [];
+    lost = undefined;
+    shop.set("Gateway front", "spec.listeners", []);
+  });
+
+  function reply([number, source, kind, address, port, data = ""]: readonly string[]): string {
+    const query = Buffer.from(data.match(/\d{3}/g)?.map((each) => Number.parseInt(each, 8)) ?? []);
+    const label = query.subarray(13, 13 + (query[12] ?? 0)).toString();
+    const probe = `${source!} ${kind!} ${address!}:${port!} ${label}`.trim();
+    sent.push(probe);
+    if (lost?.test(probe)) return `${number!} unanswered`;
+    if (kind !== "dns") return `${number!} answered`;
+    const found = { ...addresses, metadata: "169.254.169.254" }[label]?.split(".").map(Number);
+    query.set(found ? [0x81, 0, 0, 1, 0, 1] : [0x81, 3], 2);
+    const answer = Buffer.from([...query, 192, 12, 0, 1, 0, 1, 0, 0, 0, 30, 0, 4, ...(found ?? [])]);
+    return `${number!} answered ${answer.toString("hex")}`;
+  }
+
+  function doctor(revertsEdits = false): Promise<readonly Cause[]> {
+    const answer = (_: string, stdin: string): string => {
+      const words = /^send_all (.*)/m.exec(stdin)![1]!.split(" ");
+      return Array.from({ length: words.length / 6 }, (_, index) =>
+        reply(words.slice(index * 6, index * 6 + 6)),
+      ).join("\n");
+    };
+    return shop.doctor((host) => new FakeRunner(host, [["sh -s", answer]]), 0.001, revertsEdits);
+  }
+
+  const found = async (): Promise<string> =>
+    (await doctor()).map(({ where, message }) => `${where}: ${message}`).join("\n");
+  const targets = (): readonly string[] => [...new Set(sent.map((probe) => probe.split(" ")[2]!))].sort();
+
+  it("lead from the pods only to DNS and to what the program names", async () => {
+    assert.equal(await found(), "");
+
+    assert.deepEqual(sent.filter((probe) => probe.startsWith(at.web)).sort(), [
+      `${at.web} dns ${at.coredns}:53 kubernetes`,
+      `${at.web} dns ${at.dnsService}:53 db`,
+      `${at.web} dns ${at.dnsService}:53 kubernetes`,
+      `${at.web} dns ${at.dnsService}:53 mail`,
+      `${at.web} tcp ${at.db}:5432`,
+      `${at.web} tcp ${at.dbService}:5432`,
+      `${at.web} tcp ${at.mail}:25`,
+    ]);
+  });
+
+  const withoutEndpoints = (name: string, field: string, value: unknown) => (): void => {
+    shop.set(`Service ${name}`, field, value);
+    shop.set(`EndpointSlice ${name}`, "endpoints", []);
+  };
+  const faults: Readonly<Record<string, readonly [start: () => unknown, found: RegExp]>> = {
+    "a selector without pods": [
+      withoutEndpoints("db", "spec.selector", { app: "typo" }),
+      /^Service shop\/db: .*selector app=typo matches no pod$/,
+    ],
+    "the same behind a route": [
+      withoutEndpoints("web", "spec.selector", { app: "typo" }),
+      /^Service shop\/web: .*matches no pod$/,
+    ],
+    "the same for DNS": [
+      withoutEndpoints("coredns", "spec.selector", { app: "typo" }),
+      /^Service kube-system\/coredns: .*matches no pod$/,
+    ],
+    "an unknown port name": [
+      withoutEndpoints("db", "spec.ports", [{ port: 5432, targetPort: "sql" }]),
+      /no endpoints for targetPort sql/,
+    ],
+    "a port that the Service lacks": [
+      () => {
+        shop.setVariables({ DB: "postgres://me:secret@db:5433/shop" });
+      },
+      /^Deployment shop\/web: it names port 5433 of Service shop\/db, which has only 5432$/,
+    ],
+    "a Service that does not exist": [
+      () => {
+        shop.setVariables({ DB: "http://cache.shop.svc" });
+      },
+      /names "cache.shop.svc", but there is no such Service$/,
+    ],
+    "a route to another port": [
+      () => {
+        shop.set("HTTPRoute front", "spec.rules", [{ backendRefs: [{ name: "web", port: 81 }] }]);
+      },
+      /^HTTPRoute shop\/front: it names port 81/,
+    ],
+    "a dnsPolicy without Services": [
+      () => {
+        shop.set("Deployment web", "spec.template.spec.dnsPolicy", "Default");
+      },
+      /with its dnsPolicy it asks the host's/,
+    ],
+    "one pod of CoreDNS": [
+      () => (lost = new RegExp(`dns ${at.coredns}`)),
+      /^DNS: .*does not answer. The query went to pod coredns on w2/,
+    ],
+    "a name that only the host resolves": [
+      () => {
+        shop.setVariables({ API: "https://api.test/v1" });
+      },
+      /^DNS: .*"api.test".* answers NXDOMAIN$/,
+    ],
+    "an undeclared policy": [
+      () => {
+        shop.add(shopPolicy("deny", { podSelector: db }));
+        lost = new RegExp(`^${at.web} tcp .*:5432`);
+      },
+      /^NetworkPolicy shop\/deny: the program does not declare it.*5432$/,
+    ],
+    "a pod that cannot be reached, and not its Service": [
+      () => (lost = new RegExp(`^${at.web} tcp .*:5432`)),
+      /^w1: pod shop\/web on w1 cannot reach pod shop\/db on w2 .* denies it$/,
+    ],
+  };
+  for (const [title, [start, message]] of Object.entries(faults)) {
+    it(`end at ${title}`, async () => {
+      start();
+
+      assert.match(await found(), message);
+    });
+  }
+
+  it("are not followed where the program's own policy denies them", async () => {
+    shop.declare(shopPolicy("db", { podSelector: db, ingress: [{ from: [{ podSelector: db }] }] }));
+    lost = new RegExp(`^${at.web} tcp .*:5432`);
+
+    assert.equal(await found(), "");
+    assert.ok(!sent.some((probe) => lost?.test(probe)));
+  });
+
+  it("blame an edit of that policy", async () => {
+    shop.declare(shopPolicy("db", { podSelector: db }));
+    shop.edit("NetworkPolicy db", "spec.ingress", [{ ports: [{ port: 1 }] }]);
+    lost = new RegExp(`^${at.web} tcp .*:5432`);
+
+    const [first, ...others] = await doctor();
+
+    assert.equal(
+      first?.message,
+      "NetworkPolicy shop/db differs from the program: kubectl has set spec.ingress",
+    );
+    assert.deepEqual([first.consequences.map(({ where }) => where), others], [["NetworkPolicy shop/db"], []]);
+  });
+
+  it("report a harmless edit only if an update would revert it", async () => {
+    shop.edit("Service db", "spec.sessionAffinity", "ClientIP");
+
+    assert.deepEqual([(await doctor()).length, (await doctor(true)).length], [0, 1]);
+  });
+
+  it("name an address that may be unused only if the app fails", async () => {
+    shop.setVariables({ TRACES: "http://jaeger:14268", DOCS: "https://docs.test" });
+    lost = /lookup/;
+    assert.equal(await found(), "");
+
+    shop.set("Deployment web", "status.readyReplicas", 0);
+    shop.set("Pod web", "status.conditions", []);
+    shop.set("Pod web", "status.containerStatuses", [{ name: "web", state: { terminated: {} } }]);
+
+    const [first] = await doctor();
+
+    assert.match(first!.message, /names "jaeger"/);
+    assert.match(first!.consequences[0]!.message, /^Deployment shop\/web is not ready/);
+    assert.ok(
+      !targets().some(
+        (target) => target.endsWith(":443") && target !== `${at.proxy}:443` && target !== `${at.gateway}:443`,
+      ),
+    );
+  });
+
+  for (const address of ["169.254.169.254", "127.0.0.1", "192.0.2.99", "$(reboot)"]) {
+    it(`do not lead to ${address} if a node gives its pod that address`, async () => {
+      shop.set("Pod db", "status.podIP", address);
+      shop.set("EndpointSlice db", "endpoints", [{ addresses: [address], targetRef: { name: "db" } }]);
+
+      await doctor();
+
+      assert.deepEqual(
+        sent.filter((probe) => probe.includes(address) || probe.includes(at.dbService)),
+        [],
+      );
+    });
+  }
+
+  it("do not follow a DNS answer to a cloud's metadata", async () => {
+    shop.setVariables({ MAIL_HOST: "metadata.test", MAIL_PORT: "80" });
+
+    await doctor();
+
+    assert.ok(sent.some((probe) => probe.endsWith("metadata")));
+    assert.ok(!targets().includes("169.254.169.254:80"));
+  });
+
+  it("are listed as not checked if a probe cannot be sent", async () => {
+    assert.deepEqual(await shop.doctor((host) => new FakeRunner(host, [["sh -s", ""]]), 0.001), []);
+
+    assert.match(JSON.stringify(shop.notChecked), /traffic on w1/);
+  });
+
+  describe("through a gateway", () => {
+    const route = (name: string, path: string, backend: object) => ({
+      apiVersion: "gateway.networking.k8s.io/v1",
+      kind: "HTTPRoute",
+      metadata: { name, namespace: "shop" },
+      spec: {
+        hostnames: ["shop.test"],
+        rules: [{ matches: [{ path: { value: path } }], backendRefs: [backend] }],
+      },
+    });
+
+    beforeEach(() => {
+      shop.set("Gateway front", "spec.listeners", [{ protocol: "HTTP", port: 443 }]);
+    });
+
+    /** The fake hosts forward no connection, so doctor lists a request as not checked. */
+    const asks = async (): Promise<boolean> => (await doctor()).length === 0 && shop.notChecked.length > 0;
+
+    it("carry the health request if only its app can get it", async () => {
+      shop.add(route("other", "/api", { name: "db", port: 5432 }));
+
+      assert.equal(await asks(), true);
+    });
+
+    it("carry none that another app would get", async () => {
+      shop.add(route("other", "/readyz", { name: "db", port: 5432 }));
+
+      assert.equal(await asks(), false);
+    });
+
+    it("carry none for an app that declares none", async () => {
+      shop.setVariables({});
+
+      assert.equal(await asks(), false);
+    });
+  });
+
+  it("quote why a controller cannot create pods", async () => {
+    const conditions = [{ type: "ReplicaFailure", status: "True", message: "exceeded quota: team" }];
+    shop.set("Deployment web", "status", { conditions });
+
+    assert.match(await found(), /^app shop: Deployment shop\/web is not ready: .*exceeded quota: team/);
+  });
+});
