@@ -46,7 +46,8 @@ table() {
 }
 
 measure_tables() {
-  table connections "$(cat /proc/sys/net/netfilter/nf_conntrack_count)" /proc/sys/net/netfilter/nf_conntrack_max
+  conntrack=/proc/sys/net/netfilter/nf_conntrack
+  table connections "$(cat "${conntrack}_count")" "${conntrack}_max"
   table files "$(cut -f 1 /proc/sys/fs/file-nr)" /proc/sys/fs/file-max
   read -r _ _ _ tasks _ </proc/loadavg && for limit in pid_max threads-max; do
     table processes "${tasks#*/}" "/proc/sys/kernel/$limit"

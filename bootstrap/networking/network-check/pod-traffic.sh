@@ -6,13 +6,13 @@
 
 export LC_ALL=C
 
-# send_all [NUMBER SOURCE KIND ADDRESS PORT DATA]...: sends all probes at once, and prints each one's number with
-# its result. A probe that cannot run has none. SOURCE is one of SOURCES, or "host".
+# send_all [NUMBER SOURCE KIND ADDRESS PORT DATA]...: sends all probes at once, and prints each one's number
+# with its result. A probe that cannot run has none. SOURCE is one of SOURCES, or "host".
 send_all() {
   namespace=/proc/self/ns/net
   start_probes host "$@"
   left=$SOURCES
-  # containerd mounts a pod's namespace in /run/netns or in its own state folder. The check's pod is among the newest.
+  # containerd mounts the namespaces in /run/netns or in its own state folder. The newest come first.
   for namespace in $(findmnt -rn -t nsfs -o TARGET | tac); do
     [ -n "$left" ] || break
     addresses=$(nsenter --net="$namespace" ip -o address show 2>/dev/null)
@@ -64,8 +64,8 @@ send_dns() {
   esac
 }
 
-# DATA is the start of a DNS query over TCP that ends with 20000 bytes of padding, which CoreDNS sends back. So
-# packets of full size travel in both directions.
+# DATA is the start of a DNS query over TCP that ends with 20000 bytes of padding, which CoreDNS sends back.
+# So packets of full size travel in both directions.
 send_large() {
   # shellcheck disable=SC2016 # The inner shell expands its arguments.
   said=$(in_pod 'exec 3<>"/dev/tcp/$1/$2" && { printf "$3" && head -c 20000 /dev/zero; } >&3 &&

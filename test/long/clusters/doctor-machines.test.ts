@@ -40,7 +40,9 @@ describe("keelson doctor on local machines", function () {
 
   function settings(): Settings {
     const [controlPlane, general] = [{ hosts: stack.hosts("cp1") }, { hosts: stack.hosts("w1") }];
-    return { controlPlane, pools: { general }, platform: { storage: true }, release: "1", hasVolume: true };
+    const addresses = [stack.machine("w1").address.replace(/\d+$/, "210")];
+    const platform = { storage: true, loadBalancer: { addresses }, gateway: true };
+    return { controlPlane, pools: { general }, platform, release: "1", hasRoutes: true };
   }
 
   async function doctor(...flags: readonly string[]): Promise<Diagnosis["problems"]> {
