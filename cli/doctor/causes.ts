@@ -25,7 +25,7 @@ export function causesOf(findings: readonly Finding[], remarks: readonly Remark[
     return parent ? rootOf(parent) : finding;
   };
   for (const finding of all) {
-    const candidates = (finding.explainedBy ?? []).flatMap((subject) => explaining.get(subject) ?? []);
+    const candidates = possibleCausesOf(finding).flatMap((subject) => explaining.get(subject) ?? []);
     const parent = candidates.find((each) => rootOf(each.finding) !== finding)?.finding;
     if (parent) parents.set(finding, parent);
   }
@@ -37,12 +37,15 @@ export function causesOf(findings: readonly Finding[], remarks: readonly Remark[
 }
 
 function withoutIdleSuspects(findings: readonly Finding[]): readonly Finding[] {
-  const unexplained = new Set(
-    findings.flatMap(({ isSuspect, explainedBy = [] }) => (isSuspect ? [] : explainedBy)),
-  );
+  const unexplained = new Set(findings.flatMap((each) => (each.isSuspect ? [] : possibleCausesOf(each))));
   return findings.filter(
     (each) => !each.isSuspect || subjectsOf(each).some((subject) => unexplained.has(subject)),
   );
+}
+
+/** A plan takes what a container runtime does not list for missing, also if the runtime hangs. */
+function possibleCausesOf({ kind, where, explainedBy = [] }: Finding): readonly Subject[] {
+  return kind === "drift" ? [...explainedBy, `runtime ${where}`] : explainedBy;
 }
 
 function subjectsOf(finding: Finding): readonly Subject[] {

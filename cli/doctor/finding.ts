@@ -57,6 +57,7 @@ export interface Finding extends Problem {
  *
  * - `host`, `unit` and `link`, with a host's name: something on it, one of its services, or its path to another host.
  * - `kubelet`, `disk` and `table`, with the same: something that its Node needs, a file system, or a table of its kernel.
+ * - `runtime`, with the same: its containerd hangs.
  * - `down`, with the same: it is out of service, so that the user may want to replace it.
  * - `node` and `lost`, with a Node's name: it is unhealthy, or its kubelet does not report.
  * - `claim` and `objects`: a claim's volume, or the objects of an app.
@@ -66,7 +67,7 @@ export interface Finding extends Problem {
  */
 export type Subject =
   | `${"host" | "unit" | "link" | "down" | "node" | "lost" | "claim" | "objects"} ${string}`
-  | `${"kubelet" | "disk" | "table" | "edit" | "needs" | "webhook"} ${string}`
+  | `${"kubelet" | "disk" | "table" | "runtime" | "edit" | "needs" | "webhook"} ${string}`
   | "dns"
   | "services";
 

@@ -133,7 +133,7 @@ function fullTable(host: ReachableHost, { name, free, total, limitFile }: TableU
   };
 }
 
-/** On an overloaded host, a healthy service is as slow. So this counts only if the node fails too. */
+/** On an overloaded host, a healthy service is as slow. So this counts only if something else fails too. */
 function silentService(host: ReachableHost, unit: string): Finding {
   return {
     code,
@@ -142,5 +142,6 @@ function silentService(host: ReachableHost, unit: string): Finding {
     fix: "Restart it with the command, which keeps the node's pods running",
     run: ["ssh", host.name, `${sudoOn(host)}systemctl restart ${unit}`],
     isSuspect: true,
+    explains: unit === "containerd" ? [`runtime ${host.name}`] : [],
   };
 }

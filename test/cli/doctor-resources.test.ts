@@ -81,6 +81,17 @@ describe("what doctor measures on a node", () => {
       assert.match(await doctor(measured, conditions), found);
     });
   }
+
+  it("shows a runtime that hangs as the cause of the images that it does not list", async () => {
+    const host = cluster.host("w1");
+    const { facts } = host;
+    host.replaceFacts({ ...facts, images: { ...facts.images, names: [] } });
+
+    const found = await doctor("silent containerd");
+
+    host.replaceFacts(facts);
+    assert.match(found, /^containerd.service is running, but does not answer.* \+1$/);
+  });
 });
 
 describe("changedFields", () => {
