@@ -9,6 +9,7 @@ import {
   type ReachableHost,
 } from "../../bootstrap/index.ts";
 import { declaredLabels } from "../../bootstrap/networking/services/declared-labels.ts";
+import { isNeededByKubelet } from "../../bootstrap/phases/plan/kubelet-needs.ts";
 import { KeelsonError } from "../../internal/errors.ts";
 import { accessTo } from "../stack/access.ts";
 import type { StackCluster } from "../stack/clusters.ts";
@@ -84,18 +85,23 @@ export function checkServicesDrift(
   });
 }
 
+interface Planned extends Intent {
+  /** The title of its phase. @default - it belongs to none */
+  readonly phase?: string | undefined;
+}
+
 /** A plan that ends with an error has still found the differences before it. */
 async function preview(
   { checks, operation, known, access }: Planning,
   file: string,
   apply: (operation: Operation) => Promise<unknown>,
 ): Promise<readonly Finding[]> {
-  const intents: Intent[] = [];
+  const intents: Planned[] = [];
   try {
     await apply({
       ...operation,
-      onIntent: (intent) => {
-        if (access !== undefined || intent.kind !== "node") intents.push(intent);
+      onIntent: (intent, phase) => {
+        if (access !== undefined || intent.kind !== "node") intents.push({ ...intent, phase });
       },
       onDeferred: ({ host }) => {
         checks.skip(`the plan of ${host}`, "the host is unreachable, or too unhealthy to be changed");
@@ -114,7 +120,7 @@ async function preview(
 }
 
 /** One finding for each host. An update does not repair what it only waits for, so the other checks report that. */
-function differences(intents: readonly Intent[], { workers }: StackCluster): readonly Finding[] {
+function differences(intents: readonly Planned[], { workers }: StackCluster): readonly Finding[] {
   const changes = intents.filter(({ kind }) => kind !== "wait");
   return [...Map.groupBy(changes, ({ host }) => host)].map(([where, own]) => {
     const steps = [...new Set(own.map(({ what }) => what))];
@@ -126,6 +132,7 @@ function differences(intents: readonly Intent[], { workers }: StackCluster): rea
         ? "the host is not part of the cluster: it was reset or reinstalled, has lost its data, or has not joined yet"
         : `differs from the program; the next update would ${steps.join("; ")}`,
       steps,
+      sparesNode: own.every(({ phase }) => phase !== undefined && !isNeededByKubelet(phase)),
       // Starting a service again does not help while it fails by itself.
       ...(own.every(({ kind }) => kind === "start") && { explainedBy: [`unit ${where}`] }),
       ...(workers.some(({ name }) => name === where) ? withRefresh : plain),

@@ -35,8 +35,12 @@ export async function checkUnits(
     run: ["logs", where, "--unit", unit.name],
     explains: [`unit ${where}`],
     // The kubelet exits without containerd.
-    ...(unit.name === "kubelet.service" &&
-      first?.name === "containerd.service" && { explainedBy: [`unit ${where}`] }),
+    explainedBy: [
+      `disk ${where}`,
+      ...(unit.name === "kubelet.service" && first?.name === "containerd.service"
+        ? [`unit ${where}` as const]
+        : []),
+    ],
   }));
 }
 

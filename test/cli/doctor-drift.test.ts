@@ -28,6 +28,18 @@ describe("keelson doctor and the hosts' plans", () => {
     assert.equal(await repairObjectFaults(cluster, (title) => /DaemonSet.*kube-proxy/.test(title)), 1);
   });
 
+  it("takes a difference for the cause of an unhealthy Node only if the kubelet needs it", async () => {
+    const host = cluster.host("w1");
+    stopForwarding("w1");
+    cluster.conditions.set("w1", [{ type: "Ready", status: "False" }]);
+    assert.deepEqual(await found(), ["drift w1", "node w1"]);
+
+    const stopped = { "kubelet.service": { active: false, enabled: true, stale: false } };
+    host.replaceFacts({ ...host.facts, units: { ...host.facts.units, ...stopped } });
+
+    assert.deepEqual(await found(), ["drift w1"]);
+  });
+
   it("names a Ready worker's sysctl, which only an update with --refresh restores", async () => {
     stopForwarding("w1");
     const pending = [{ host: "w1", what: "set sysctls net.ipv4.ip_forward" }];

@@ -92,8 +92,9 @@ async function preview<View extends HostView>(
   const view = await gather();
   validate(view, steps);
   const assumed = runner === undefined ? ({ isAssumed: true } as const) : {};
-  for (const { intent, kind } of plannedChanges(steps, view))
-    operation.onIntent({ host, what: intent, ...(kind && { kind }), ...assumed });
+  for (const { title, plan } of steps.flat())
+    for (const { intent, kind } of plan(view))
+      operation.onIntent({ host, what: intent, ...(kind && { kind }), ...assumed }, title);
   return view;
 }
 
