@@ -31,7 +31,7 @@ export function driftOf({ app: where, object, changes }: Member, revertsEdits = 
     ] as const;
     const fix =
       "Start a pod with the command. `pulumi up --refresh` restores the program's number of replicas";
-    return [{ ...common, message: `${nameOf(object)} was scaled to zero with kubectl`, fix, run }];
+    return [{ ...common, message: `${nameOf(object)} was scaled to zero, and not by the program`, fix, run }];
   }
   const edited = changes.edited.filter((field) => field !== replicas);
   const parts = [

@@ -1,6 +1,7 @@
 // Which fields of an app's object were changed in the cluster. The API server records who has set each field. Pure.
 import { isKubectl } from "../../delivery/field-ownership/field-managers.ts";
 import { type IgnoredField, ignoredIn } from "../../delivery/plan/ignored-fields.ts";
+import { valueAt } from "../../internal/kube/model/fields.ts";
 import type { KubeObject } from "../../internal/kube/model/object.ts";
 import { isRecord } from "../../internal/validation/is-record.ts";
 
@@ -19,7 +20,9 @@ export function changedFields(
     (live.metadata.managedFields ?? [])
       .filter(({ manager }) => isKubectl(manager) === isEdit)
       .flatMap(({ fieldsV1 }) => leavesOf(fieldsV1));
-  const edited = [...new Set(fieldsBy(true))].filter(counts);
+  // Scaling to zero leaves the field without a manager, which it then has only if the program sets it.
+  const isStopped = valueAt(live, "spec.replicas") === 0 && fieldsBy(false).length > 0;
+  const edited = [...new Set([...fieldsBy(true), ...(isStopped ? ["spec.replicas"] : [])])].filter(counts);
   const shared = new Set(edited.length === 0 ? [] : fieldsBy(false));
   return {
     edited: edited.filter((field) => !shared.has(field)),

@@ -1,4 +1,5 @@
-import { keyOf } from "../../internal/kube/model/object-id.ts";
+import { text } from "../../internal/kube/model/fields.ts";
+import { isCustomResource, keyOf } from "../../internal/kube/model/object-id.ts";
 import type { KubeObject } from "../../internal/kube/model/object.ts";
 import { concealedValues, unpackManifests } from "../../stacks/state/manifests.ts";
 import { changedFields } from "./edits.ts";
@@ -26,11 +27,18 @@ export function membersOf(
     (packed && isCurrent ? unpackManifests(packed) : []).map((each) => [keyOf(each), each]),
   );
   const concealed = concealedValues(packed ?? {});
+  // An operator such as KEDA or Flagger may scale its target to zero.
+  const scaled = live.filter(isCustomResource).map((each) => ({
+    group: "apps",
+    kind: text(each, "spec.scaleTargetRef.kind") || text(each, "spec.targetRef.kind") || "Deployment",
+    name: text(each, "spec.scaleTargetRef.name") || text(each, "spec.targetRef.name"),
+    path: "spec.replicas",
+  }));
   return live.map((object) => {
     const { namespace, ...metadata } = object.metadata;
     const unplaced =
       namespace === inventory?.namespace ? declared.get(keyOf({ ...object, metadata })) : undefined;
-    const changes = changedFields(object, declared.get(keyOf(object)) ?? unplaced, ignore);
+    const changes = changedFields(object, declared.get(keyOf(object)) ?? unplaced, [...ignore, ...scaled]);
     return { app: `${kind} ${name}`, object, changes, concealed };
   });
 }

@@ -165,7 +165,7 @@ describe("keelson doctor with a real API server", function () {
 
     assert.deepEqual(drift.map(({ message }) => message).sort(), [
       "Deployment shop/web differs from the program: kubectl has set spec.template.spec.containers[web].image",
-      "StatefulSet shop/db was scaled to zero with kubectl",
+      "StatefulSet shop/db was scaled to zero, and not by the program",
     ]);
     await project.must("dev", ["up", "--yes", "--refresh"]);
     const { spec } = await api.read(kinds.Deployment, { namespace, name: "web" });
