@@ -15,7 +15,7 @@ export const derivedSecrets: Readonly<Record<string, readonly string[]>> = {
   "keelson:index:ControlPlane": ["kubeconfig"],
   "keelson:index:ApiProxy": ["kubeconfig"],
   // `historyKey` is not rotated. It opens only what a reader of the app's Secrets could have read, and forges no release.
-  "keelson:index:AppliedSet": ["access", "historyKey", "kept"],
+  "keelson:index:AppliedSet": ["access", "untriedAccess", "historyKey", "kept"],
   "keelson:index:DeletionGuard": ["access"],
   "keelson:index:FirstBoot": ["privateKey"],
 };

@@ -244,7 +244,8 @@ describeLong("keelson up --only", () => {
       },
     });
 
-    assert.equal(rendered, "shop shop");
+    // After a rollback, the state does not name the app's sources, so the first update is repeated with them.
+    assert.equal(rendered, "shop shop shop");
     assert.deepEqual(
       [await noteOf("shop"), await noteOf("shop", "image"), await noteOf("blog")],
       ["6", "2/6", blog],
