@@ -38,7 +38,7 @@ async function runTier(): Promise<void> {
     run.finish();
     return;
   }
-  await runE2eFiles(await e2eFiles("test/e2e"), run, [runScriptTests, runSystemTests, runChecks]);
+  await runE2eFiles(await e2eFiles("test/e2e"), run, [...scriptTestJobs(), runSystemTests, runChecks]);
   run.finish(
     "static checks and other unit tests (npm test); test/long and the slow cases of test/e2e (npm run test:gate, npm run test:long)",
   );
@@ -46,7 +46,7 @@ async function runTier(): Promise<void> {
 
 async function runOnlyWithUutils(): Promise<void> {
   if (positionals.length === 0) {
-    await runScriptTests();
+    await Promise.all(scriptTestJobs().map((job) => job()));
     run.finish();
     return;
   }
@@ -54,11 +54,15 @@ async function runOnlyWithUutils(): Promise<void> {
   process.exitCode = (await children.node(["scripts/test.ts", ...positionals], { launcher })).exitCode;
 }
 
-/** Ubuntu 26.04 has uutils in place of GNU's coreutils. */
-async function runScriptTests(): Promise<void> {
-  await run.stage("Tests of host scripts with uutils", async () => {
-    const [args, launcher] = [scriptTestFiles(), await uutilsLauncher()];
-    await runMocha({ name: "host scripts with uutils", args, launcher, brief: true }, children, totals);
+/** Ubuntu 26.04 has uutils in place of GNU's coreutils. In one piece, these tests would outlast all other lanes. */
+function scriptTestJobs(): readonly (() => Promise<void>)[] {
+  const files = scriptTestFiles();
+  return [0, 1].map((half) => async () => {
+    const name = `host scripts with uutils, ${String(half + 1)} of 2`;
+    await run.stage(`Tests of ${name}`, async () => {
+      const [args, launcher] = [files.filter((_, index) => index % 2 === half), await uutilsLauncher()];
+      await runMocha({ name, args, launcher, brief: true }, children, totals);
+    });
   });
 }
 
