@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
+import { paths } from "../../../../bootstrap/core/host/paths.ts";
 import { versionRecord } from "../../../../bootstrap/nodes/upgrade/version-record.ts";
 import { blankView, bundle } from "../../../support/bootstrap/bootstrap.ts";
 import { useFileTrees } from "../../../support/harness/file-tree.ts";
@@ -33,8 +34,10 @@ describe("the images of a node after an upgrade", () => {
     const rows = Object.entries(digests).map(([name, digest]) => `${name}  oci  ${digest}  1 MiB  -\n`);
     const root = tree({ list: `REF TYPE DIGEST SIZE\n${rows.join("")}`, labels: "" });
     const ctr = `ctr() { if [ "$4" = list ]; then cat ${root}/list; else echo "$5=\${6#*=}" >>${root}/labels; fi; }`;
-    for (const { stdin } of runner.ran.filter(({ command }) => command.includes("old-images")))
-      execFileSync("sh", ["-c", `${ctr}\n${stdin.replaceAll('"$BINARIES_PATH/ctr"', "ctr")}`]);
+    for (const { stdin } of runner.ran.filter(({ command }) => command.includes("old-images"))) {
+      const script = stdin.replaceAll('"$BINARIES_PATH/ctr"', "ctr").replaceAll(paths.run, root);
+      execFileSync("sh", ["-c", `${ctr}\n${script}`]);
+    }
     return readFileSync(`${root}/labels`, "utf8").split("\n").filter(Boolean);
   }
 
