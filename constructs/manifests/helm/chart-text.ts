@@ -1,5 +1,5 @@
 import { createHash } from "node:crypto";
-import { readdirSync, readFileSync, statSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";
 import { isAbsolute, join, relative } from "node:path";
 import { gunzipSync } from "node:zlib";
 import type { ChartSource } from "./chart-source.ts";
@@ -15,19 +15,19 @@ export function surelyMentions(source: ChartSource, text: string): boolean {
   return search(source, (content) => content.includes(text), false);
 }
 
-/** Whether a template of a chart may depend on the time at which it is rendered. */
+/** Whether a template of a chart may depend on the time at which it is rendered, or on the time zone. */
 export function mayReadClock(source: ChartSource): boolean {
   return mayHave(source, "the clock", (content) => readsClock(content.toString("latin1")));
 }
 
-/** Whether a text may have an action that calls one of Sprig's functions that read the clock. */
+/** Whether a text may have an action that calls one of Sprig's functions that read the clock or the time zone. */
 export function readsClock(text: string): boolean {
   return [...text.matchAll(clockFunction)].some(({ index }) => {
-    const start = text.lastIndexOf("{{", index);
-    if (start === -1) return false;
-    // The action has ended, or the word stands in a comment or a raw string, as in a dashboard.
-    const before = text.slice(start, index).replaceAll(/"(?:[^"\\\n]|\\.)*"|`[^`]*`/gu, "");
-    return !/\}\}|`|^\{\{-? *\/\*/u.test(before);
+    const nearest = text.lastIndexOf("{{", index);
+    // The nearest braces may stand in a string of an action that has begun before them.
+    const near = text.slice(Math.max(0, index - 1000), index);
+    const earlier = [...near.matchAll(/\{\{/gu)].map((start) => near.slice(start.index));
+    return nearest !== -1 && [text.slice(nearest, index), ...earlier].some(isOpenAction);
   });
 }
 
@@ -36,7 +36,7 @@ export function contentDigest({ id }: ChartSource): string | undefined {
   if (!isAbsolute(id)) return id;
   const hash = createHash("sha256");
   try {
-    for (const { path, content } of filesAt(id)) {
+    for (const { path, content } of filesAt(id, !ignoresGit(id))) {
       if (content === undefined) return undefined;
       hash.update(`${relative(id, path)}\0${content.length}\0`).update(content);
     }
@@ -62,6 +62,17 @@ export function isNewlyWritten({ id }: ChartSource): boolean {
     // Helm may ignore the file that cannot be read.
     return true;
   }
+}
+
+/** False if the action has ended, or if the text ends in a comment or a raw string, as in a dashboard. */
+function isOpenAction(text: string): boolean {
+  return !/\}\}|`|^\{\{-? *\/\*/u.test(text.replaceAll(/"(?:[^"\\\n]|\\.)*"|`[^`]*`/gu, ""));
+}
+
+/** Helm has no such rule of its own, so `.Files` can read the commit of a chart at the top of a repository. */
+function ignoresGit(chart: string): boolean {
+  const path = join(chart, ".helmignore");
+  return existsSync(path) && /^\.git\/?\s*$/mu.test(readFileSync(path, "utf8"));
 }
 
 type Test = (content: Buffer) => boolean;
@@ -98,10 +109,11 @@ interface ChartFile {
   readonly content: Buffer | undefined;
 }
 
-function* filesAt(path: string): Generator<ChartFile> {
+function* filesAt(path: string, withGit = false): Generator<ChartFile> {
   const stats = statSync(path);
   if (stats.isDirectory()) {
-    for (const name of readdirSync(path).sort()) if (name !== ".git") yield* filesAt(join(path, name));
+    for (const name of readdirSync(path).sort())
+      if (withGit || name !== ".git") yield* filesAt(join(path, name), withGit);
   } else {
     yield {
       path,
@@ -110,9 +122,9 @@ function* filesAt(path: string): Generator<ChartFile> {
   }
 }
 
-/** Those that format a date take the current one for an argument that is no time. */
+/** Those that format a date take the current one for an argument that is no time. `now.Unix` is a call too. */
 const clockFunction =
-  /(?<=[\s({|=]|\\[nt])(?:now|ago|date|dateInZone|date_in_zone|htmlDate|htmlDateInZone|durationRound)(?=[\s)}|]|\\[nt])/gu;
+  /(?<=[\s({|=]|\\[nt])(?:now|ago|date|dateInZone|date_in_zone|htmlDate|htmlDateInZone|durationRound|toDate|mustToDate)(?=[\s)}|]|\.[A-Z]|\\[nrt])/gu;
 const searches = new WeakMap<ChartSource, Map<string, boolean>>();
 const gzipStart = Buffer.from([0x1f, 0x8b, 0x08]);
 const maxUnpackedBytes = 100 * 2 ** 20;

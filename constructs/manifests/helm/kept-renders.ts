@@ -67,8 +67,11 @@ export class KeptRenders {
   keep(request: RenderRequest, { id, output, paths }: Execution): void {
     if (request.sample >= firstFreshSample || (KeelsonError.is(output) && !isChartsOwn(output))) return;
     const { source } = this.#chart;
+    // With `tpl`, a chart also runs the actions in its values, and in what it has looked up.
+    const found = JSON.stringify(paths.map((path) => answerAt(request, path)));
+    if (readsClock(request.key) || readsClock(found) || mayReadClock(source)) return;
     // A local chart may have been edited while helm ran.
-    if (readsClock(request.key) || mayReadClock(source) || contentDigest(source) !== this.#content) return;
+    if (contentDigest(source) !== this.#content) return;
     const header: Header = KeelsonError.is(output)
       ? { id, failure: { message: output.message, fix: output.fix } }
       : { id };
@@ -120,8 +123,9 @@ const maxPathLists = 16;
 
 /**
  * Helm has one exit code for all failures, and one of the computer must not outlast its repair. Those of a chart name a
- * template, or a kind that it has rendered. Any other is rendered again.
+ * template, or a kind that it has rendered. So does a `lookup` whose connection to the stand-in has failed.
  */
 function isChartsOwn({ code, message }: KeelsonError): boolean {
+  if (/http:\/\/127\.0\.0\.1:|reading response body/u.test(message)) return false;
   return code === "KEELSON_COMMAND_FAILED" && /\/templates\/\S+:\d+|no matches for kind/u.test(message);
 }

@@ -1,8 +1,20 @@
 import assert from "node:assert/strict";
-import { copyFileSync, readdirSync, readFileSync, statSync, utimesSync, writeFileSync } from "node:fs";
+import {
+  copyFileSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  utimesSync,
+  writeFileSync,
+} from "node:fs";
 import { join } from "node:path";
 import fc from "fast-check";
 import { readsClock } from "../../../../constructs/manifests/helm/chart-text.ts";
+import { KeptRenders } from "../../../../constructs/manifests/helm/kept-renders.ts";
+import type { Helm } from "../../../../constructs/manifests/helm/run-helm.ts";
+import { KeelsonError } from "../../../../internal/errors.ts";
 import { RenderFolder } from "../../../../stacks/components/workloads/helm/render-cache.ts";
 import { useFileTrees } from "../../../support/harness/file-tree.ts";
 
@@ -63,6 +75,19 @@ describe("The folder of kept renders", () => {
     }
   });
 
+  it("replaces a link in the folder, and leaves its target alone", () => {
+    const [folder, target] = [tree({}), join(tree({ file: "mine" }), "file")];
+    open(folder).write("key", "old");
+    const [path = ""] = filesIn(folder);
+    rmSync(path);
+    symlinkSync(target, path);
+
+    open(folder).write("key", "new");
+
+    assert.equal(readFileSync(target, "utf8"), "mine");
+    assert.equal(open(folder).read("key"), "new");
+  });
+
   it("reports once that it cannot be used, and does not fail", () => {
     const problems: string[] = [];
     const folder = join(tree({ file: "" }), "file/renders");
@@ -77,10 +102,53 @@ describe("The folder of kept renders", () => {
   });
 });
 
+describe("A kept render", () => {
+  const tree = useFileTrees();
+  const failure = (cause: string): KeelsonError =>
+    new KeelsonError("KEELSON_COMMAND_FAILED", `template: db/templates/a.yaml:1:6: error calling ${cause}`);
+  const commit = { ".git/HEAD": "one" };
+  const rows: Record<
+    string,
+    { files?: Record<string, string>; output?: KeelsonError; found?: string; isUsed: boolean }
+  > = {
+    "is used again": { isUsed: true },
+    "includes the chart's own failure": { output: failure("fail: no password"), isUsed: true },
+    "does not include a broken connection of lookup": {
+      output: failure('lookup: Get "http://127.0.0.1:41929/api/v1/namespaces/d/configmaps/x": EOF'),
+      isUsed: false,
+    },
+    "does not include a template that lookup has found, and that reads the clock": {
+      found: "{{ now }}",
+      isUsed: false,
+    },
+    "does not outlast a commit that helm can read": { files: commit, isUsed: false },
+    "outlasts a commit that helm ignores": { files: { ...commit, ".helmignore": ".git/\n" }, isUsed: true },
+  };
+
+  for (const [title, { files = {}, output = "kind: List", found = "", isUsed }] of Object.entries(rows))
+    it(title, () => {
+      const [folder, texts] = [tree(files), new Map<string, string>()];
+      const cache = { read: (key: string) => texts.get(key), write: texts.set.bind(texts) };
+      const source = { id: folder, pathIn: () => folder };
+      const open = () => KeptRenders.open(cache, { helm: { version: "v4.2.0" } as Helm, source, path: "db" });
+      const answers = new Map([["/source", { status: 200, body: { found } }]]);
+      const request = { key: "values", sample: 0, answers, start: () => assert.fail() };
+
+      open()?.keep(request, { id: "first", output, paths: ["/source"] });
+      if (".git/HEAD" in files) writeFileSync(join(folder, ".git/HEAD"), "two");
+
+      assert.equal(open()?.find(request) !== undefined, isUsed);
+    });
+});
+
 describe("readsClock", () => {
   const rows = {
     '{{ now | date "2006" }}': true,
     "{{now}}": true,
+    "{{ now.Unix }}": true,
+    '{{ toDate "2006-01-02" .Values.day | unixEpoch }}': true,
+    '{{ printf "{{ .Labels.pod }} %s" now }}': true,
+    [JSON.stringify({ text: "{{ now\r\n}}" })]: true,
     '{{- $day := dateInZone "02" (now) "UTC" -}}': true,
     '{{ printf "}} %s" (\n  now\n) }}': true,
     '{{ tpl "{{ now }}" . }}': true,
