@@ -45,6 +45,7 @@ export class PodWatch {
   readonly #session: Session;
   readonly #release: WatchedRelease | undefined;
   readonly #followed: KubeObject[] = [];
+  readonly #crds = new Map<string, KubeObject>();
   /** The log that was last shown for each way in which a container of a workload has crashed. */
   readonly #shown = new Map<string, LogEnd>();
   /** How often each crashing container had restarted when all that it uses was first seen ready. */
@@ -150,7 +151,7 @@ export class PodWatch {
     const { inventory, objects } = this.#release;
     const declared = objects && new Set(objects.map(keyOf));
     const check = async (): Promise<boolean> => {
-      const { members } = await readSet(session, inventory);
+      const { members } = await readSet(session, inventory, { crds: this.#crds });
       const own = [...members.values()].filter(
         (each) => !isHook(each) && (declared?.has(keyOf(each)) ?? true),
       );

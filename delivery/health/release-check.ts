@@ -1,3 +1,4 @@
+import type { KubeObject } from "../../internal/kube/model/object.ts";
 import { keyOf } from "../../internal/kube/model/object-id.ts";
 import { openSession, type TargetCluster } from "../api/session.ts";
 import { type PodReport, PodWatch } from "./pod-watch.ts";
@@ -23,10 +24,11 @@ export function releaseCheck(
   const { inventory, crashingPods } = options;
   const session = openSession(cluster, [], options);
   const pods = new PodWatch(session, { inventory, failsOnCrashes: crashingPods === "fail" });
+  const crds = new Map<string, KubeObject>();
   let due = performance.now() + inspectionIntervalMs;
   let causes: PodReport["causes"] = new Map();
   return async () => {
-    const { health, live } = await readHealthIn(session, options);
+    const { health, live } = await readHealthIn(session, options, { crds });
     if (health.state === "healthy") return health;
     session.addSecrets(live);
     const keys = new Set(

@@ -3,6 +3,7 @@ import type { KubeObject } from "../../internal/kube/model/object.ts";
 import { waitFor } from "../../internal/waiting/wait.ts";
 import type { Inventory } from "../inventory/apply-set.ts";
 import { readSet } from "../inventory/live-state.ts";
+import type { MemberScope } from "../inventory/members.ts";
 import { type DeliveryOptions, openSession, type Session, type TargetCluster } from "../api/session.ts";
 import { readStatuses } from "./lost-nodes.ts";
 import { evaluateSetHealth, type SetHealth } from "./set-health.ts";
@@ -28,8 +29,9 @@ export async function readHealth(cluster: TargetCluster, options: HealthOptions)
 export async function readHealthIn(
   session: Session,
   options: HealthOptions,
+  poll: Pick<MemberScope, "crds"> = {},
 ): Promise<{ readonly health: SetHealth; readonly live: readonly KubeObject[] }> {
-  const { record, members } = await readSet(session, options.inventory);
+  const { record, members } = await readSet(session, options.inventory, poll);
   const live = [...members.values()];
   const statusOfLive = options.countsLostNodes === true ? undefined : await readStatuses(session, live);
   return {
@@ -49,6 +51,7 @@ export async function waitForHealth(
   { deadlineMs, ...options }: HealthOptions & { readonly deadlineMs: number },
 ): Promise<SetHealth> {
   const { inventory, onEvent, signal } = options;
+  const crds = new Map<string, KubeObject>();
   let last: SetHealth | undefined;
   try {
     return await waitFor({
@@ -56,7 +59,8 @@ export async function waitForHealth(
       deadlineMs,
       ...(signal && { signal }),
       probe: async (probing) => {
-        last = await readHealth(cluster, { ...options, signal: probing });
+        const session = openSession(cluster, [], { ...options, signal: probing });
+        last = (await readHealthIn(session, options, { crds })).health;
         return last.state === "progressing" ? undefined : last;
       },
       diagnose: () => Promise.resolve(last?.reasons.join("; ") ?? "the API server is unreachable"),

@@ -1,9 +1,10 @@
 import assert from "node:assert/strict";
+import { releaseCheck } from "../../delivery/health/release-check.ts";
 import { type SetHealth, waitForHealth } from "../../delivery/index.ts";
 import { KeelsonError } from "../../internal/errors.ts";
 import { AppCluster, inventory } from "../support/delivery/app-cluster.ts";
 import { web } from "../support/delivery/app-objects.ts";
-import { configMap, job } from "../support/delivery/objects.ts";
+import { configMap, job, rolledOut, widgetDefinition } from "../support/delivery/objects.ts";
 
 describe("Waiting for the health of an app", () => {
   let cluster: AppCluster;
@@ -35,6 +36,30 @@ describe("Waiting for the health of an app", () => {
       "ConfigMap shop/settings is Terminating: it is being deleted",
     ]);
   });
+
+  const polls = {
+    waitForHealth: () => waitForHealth(cluster.target, { inventory, deadlineMs: 600_000 }),
+    async releaseCheck() {
+      const check = releaseCheck(cluster.target, { inventory });
+      await check();
+      await check();
+    },
+  };
+  for (const [name, poll] of Object.entries(polls))
+    it(`reads the schemas of unchanged CRDs only once in ${name}`, async () => {
+      const lists: string[] = [];
+      await cluster.apply([widgetDefinition(), web("slow")]);
+      cluster.intercept = ({ path, headers }) => {
+        if (!path.endsWith("/customresourcedefinitions")) return undefined;
+        lists.push(headers.accept?.includes("PartialObjectMetadata") === true ? "metadata" : "whole");
+        if (lists.length === 2) cluster.change(web("slow"), { status: rolledOut(1) });
+        return undefined;
+      };
+
+      await poll();
+
+      assert.deepEqual(lists.slice(0, 2), ["whole", "metadata"]);
+    });
 
   it("fails if RBAC hides the objects", async () => {
     await cluster.apply([web("web:1")]);
