@@ -76,7 +76,7 @@ export function sendRequest<Answer>(context: RequestContext, request: KubeReques
         }
         const chunks: Buffer[] = [];
         let size = 0;
-        const content = answer.headers["content-encoding"] === "gzip" ? answer.pipe(createGunzip()) : answer;
+        const content = isCompressed(answer) ? answer.pipe(createGunzip()) : answer;
         content.on("data", (chunk: Buffer) => {
           size += chunk.length;
           if (size > maxResponseBytes) content.destroy(new Error("the response is larger than 256 MiB"));
@@ -113,6 +113,11 @@ export function sendRequest<Answer>(context: RequestContext, request: KubeReques
     outgoing.once("error", fail).once("close", finished);
     outgoing.end(payload);
   });
+}
+
+/** An app behind the API server's proxy may name the encoding of an empty body, which is no gzip stream. */
+function isCompressed({ headers, statusCode }: IncomingMessage): boolean {
+  return headers["content-encoding"] === "gzip" && headers["content-length"] !== "0" && statusCode !== 204;
 }
 
 function settle(

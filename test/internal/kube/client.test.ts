@@ -53,6 +53,17 @@ describe("kubeClient", () => {
     assert.equal(server.seen[0]?.headers["accept-encoding"], "gzip");
   });
 
+  for (const [status, length] of [
+    [200, { "content-length": "0" }],
+    [204, {}],
+  ] as const)
+    it(`reads an empty response with status ${status} that claims to be compressed`, async () => {
+      const headers = { "content-encoding": "gzip", ...length };
+      const { client } = await world(() => ({ status, body: "", headers }));
+
+      assert.equal(await client.request({ path: "/api/v1/namespaces/shop/services/web/proxy/" }), "");
+    });
+
   it("keeps one connection for one request after another", async () => {
     const { server, client } = await world(() => ({}));
     for (let count = 0; count < 5; count += 1) await client.request({ path: "/version" });

@@ -25,6 +25,7 @@ export type Answer =
       readonly body?: unknown;
       /** The `Retry-After` header, in seconds. */
       readonly retryAfter?: string;
+      readonly headers?: Readonly<Record<string, string>>;
     }
   | "cut"
   | "silence";
@@ -146,6 +147,7 @@ function reply(outgoing: ServerResponse, answer: Answer): void {
     ...(isCompressed && { "content-encoding": "gzip" }),
     ...(retryAfter !== undefined && { "retry-after": retryAfter }),
     "content-type": typeof body === "string" ? "text/plain" : "application/json",
+    ...answer.headers,
   });
   outgoing.end(isCompressed ? gzipSync(content) : content);
 }
