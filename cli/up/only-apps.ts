@@ -54,10 +54,12 @@ export class OnlyApps {
     const state = (this.#state ??= parseExport(await this.#exportStack(), "omit").resources);
     if (command === "up") this.#state = undefined;
     const sources = sourcesOf(state, this.#apps, this.#found);
+    rejectWildcards(state, sources);
     const { exitCode, found } = await withRunFolder(async (folder, send) => {
       const file = join(folder, "sources");
       const dependents = dependentsOf(state, this.#apps, sources);
-      const only = { ...partialRun(state, this.#apps), sources: { targets: sources, dependents, file } };
+      const limits = { targets: sources, dependents, workloads: workloadsIn(state), file };
+      const only = { ...partialRun(state, this.#apps), sources: limits };
       const code = await attempt({
         targets: [...this.#apps.flatMap(targetsOfApp), ...sources.map(asPattern)].map(
           (each) => `--target=${each}`,
@@ -75,8 +77,12 @@ export class OnlyApps {
 }
 
 /** Pulumi's own selection would reach the apps that are not rendered, and could delete those that the program has dropped. */
-export function rejectOtherTargets(pulumiOptions: readonly string[]): void {
-  const option = pulumiOptions.find((each) => /^(-t|--target|--exclude|--replace)/u.test(each));
+export function rejectOtherTargets(pulumiOptions: readonly string[], env = process.env): void {
+  // Pulumi reads each of its options from a variable too.
+  const variables = Object.keys(env).filter((name) => !/^(false|0)?$/iu.test(env[name] ?? ""));
+  const option =
+    pulumiOptions.find((each) => /^(-t|--target|--exclude|--replace)/u.test(each)) ??
+    variables.find((name) => /^PULUMI_OPTION_(TARGET|EXCLUDE|REPLACE)/u.test(name));
   if (option === undefined) return;
   throw new KeelsonError(
     "KEELSON_INVALID_INPUT",
@@ -141,14 +147,33 @@ function asPattern(urn: string): string {
   return `*${urn}`;
 }
 
+/** Pulumi has no escape for `*`. A source such as `*.example.com` would select others, and delete those that were dropped. */
+function rejectWildcards(state: readonly ExportedResource[], sources: readonly string[]): void {
+  for (const source of sources.filter((urn) => urn.includes("*"))) {
+    const [start, end] = [source.slice(0, source.indexOf("*")), source.slice(source.lastIndexOf("*") + 1)];
+    const other = state.find(
+      ({ urn }) => urn.startsWith(start) && urn.endsWith(end) && !sources.includes(urn),
+    );
+    if (other === undefined) continue;
+    throw new KeelsonError(
+      "KEELSON_NOT_SUPPORTED",
+      `Cannot update "${parseUrn(source).name}" without "${parseUrn(other.urn).name}": Pulumi reads the "*" in its name as a wildcard`,
+      { fix: "Run `keelson up` without --only, or rename that resource with an alias" },
+    );
+  }
+}
+
+function workloadsIn(state: readonly ExportedResource[]): readonly string[] {
+  return state.filter(({ type }) => type === "keelson:index:Workload").map(({ urn }) => urn);
+}
+
 function describeLeftOut(
   state: readonly ExportedResource[],
   apps: readonly string[],
   sources: readonly string[],
 ): string {
-  const others = state
-    .filter(({ type }) => type === "keelson:index:Workload")
-    .map(({ urn }) => parseUrn(urn).name)
+  const others = workloadsIn(state)
+    .map((urn) => parseUrn(urn).name)
     .filter((name) => !apps.includes(name))
     .toSorted();
   const updated = [...apps, ...sources.map((urn) => parseUrn(urn).name).toSorted()];

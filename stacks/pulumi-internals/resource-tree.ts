@@ -1,4 +1,5 @@
 import * as pulumi from "@pulumi/pulumi";
+import { parseUrn } from "./urn.ts";
 
 interface ResourceInternals {
   readonly __pulumiType?: string;
@@ -29,7 +30,18 @@ export function parentOf(resource: pulumi.Resource): pulumi.Resource | undefined
   return (resource as ResourceInternals).__parentResource;
 }
 
+/** Whether a resource with this parent has the same types above it as a URN. */
+export function isBelow(urn: string, parent: pulumi.Resource | undefined): boolean {
+  return parseUrn(urn).scope.endsWith(`::${typesDownTo(parent)}`);
+}
+
 /** The resources from whose outputs a value is made. */
 export async function resourcesBehind(output: pulumi.Output<unknown>): Promise<readonly pulumi.Resource[]> {
   return [...((await (output as OutputInternals).allResources?.()) ?? [])];
+}
+
+function typesDownTo(resource: pulumi.Resource | undefined): string {
+  if (resource === undefined) return "";
+  const [type] = typeAndNameOf(resource);
+  return type === "pulumi:pulumi:Stack" ? "" : `${typesDownTo(parentOf(resource))}${type}$`;
 }

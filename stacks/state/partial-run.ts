@@ -14,6 +14,8 @@ export interface PartialRun {
     readonly targets: readonly string[];
     /** The URNs of the other resources that depend on a target. Pulumi cannot keep one that the program has dropped. */
     readonly dependents: readonly string[];
+    /** The URNs of all Workloads in the state. */
+    readonly workloads: readonly string[];
     /** The file to which the program adds a line of JSON, `MissingSources`, before it fails for lack of others. */
     readonly file: string;
   };

@@ -35,6 +35,25 @@ describe("the targets of keelson up --only", () => {
     assert.deepEqual(named, [`--target=*${own.urn}`]);
   });
 
+  it("include no name that Pulumi would read as a pattern for another resource", async () => {
+    const [wildcard, api] = [image("*.example.com"), image("api.example.com")];
+    const run = (...more: readonly object[]): Promise<number> => {
+      const deployment = { resources: [node, wildcard, ...more, set("shop", [wildcard])] };
+      const only = new OnlyApps(["shop"], () => Promise.resolve(JSON.stringify({ deployment })));
+      return only.run("up", () => Promise.resolve(0));
+    };
+
+    await assert.rejects(run(api), /"\*.example.com" without "api.example.com"/u);
+    assert.equal(await run(image("api.example.org")), 0);
+  });
+
+  it("cannot be extended with Pulumi's variables", () => {
+    assert.throws(() => {
+      rejectOtherTargets([], { PULUMI_OPTION_TARGET_DEPENDENTS: "true" });
+    }, /Cannot combine --only/u);
+    rejectOtherTargets([], { PULUMI_OPTION_TARGET_DEPENDENTS: "false", PULUMI_OPTION_DIFF: "true" });
+  });
+
   it("cannot be extended with Pulumi's own options", () => {
     for (const option of ["--target-dependents", "--target=**", "-t", "--exclude", "--replace"])
       assert.throws(() => {

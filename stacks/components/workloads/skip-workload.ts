@@ -3,7 +3,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import { KeelsonError } from "../../../internal/errors.ts";
 import { promiseOf } from "../../pulumi-internals/promise-of.ts";
-import { descendantsOf, typeAndNameOf } from "../../pulumi-internals/resource-tree.ts";
+import { descendantsOf, isBelow, typeAndNameOf } from "../../pulumi-internals/resource-tree.ts";
 import { parseUrn } from "../../pulumi-internals/urn.ts";
 import { KeelsonResource } from "../../sdk/keelson-resource.ts";
 import { stateBeforeRun } from "../../sdk/stack-facts.ts";
@@ -41,13 +41,29 @@ export function skipWorkload(
   return { declared, namespace: namespace?.name ?? name, addresses: pulumi.output(addresses) };
 }
 
-/** @throws KeelsonError if the run is limited to this Workload, but cannot update it alone */
-export function requireUpdatableAlone(name: string, formerNames: readonly string[], engine: string): void {
-  const { apps = [], others = [], sources } = fleetRequest().only ?? {};
+/**
+ * Pulumi stores a target twice if it gets another URN while a resource that is no target depends on it. The stack is then
+ * unusable until `pulumi state repair`, so this must precede the Workload's registration.
+ *
+ * @throws KeelsonError if the run is limited to this Workload, but cannot update it alone
+ */
+export function requireUpdatableAlone(
+  [name, ...formerNames]: readonly [string, ...string[]],
+  parent: pulumi.Resource | undefined,
+  engine: string,
+): void {
+  const { apps = [], sources } = fleetRequest().only ?? {};
   if (sources === undefined || !apps.includes(name)) return;
-  const former = others.map(({ urn }) => parseUrn(urn).name).find((each) => formerNames.includes(each));
-  if (former === undefined && engine === "set") return;
-  const cause = former === undefined ? `it has the "${engine}" engine` : `the state has it as "${former}"`;
+  const stored = sources.workloads.map(parseUrn);
+  const former = stored.find((each) => each.name !== name && formerNames.includes(each.name));
+  const namesakes = stored.filter((each) => each.name === name);
+  const hasMoved = namesakes.length > 0 && !namesakes.some(({ urn }) => isBelow(urn, parent));
+  const cause = [
+    former !== undefined && `the state has it as "${former.name}"`,
+    hasMoved && "the state has it below another parent",
+    engine !== "set" && `it has the "${engine}" engine`,
+  ].find((each) => each !== false);
+  if (cause === undefined) return;
   throw new KeelsonError("KEELSON_NOT_SUPPORTED", `Cannot update only app "${name}": ${cause}`, {
     fix: "Run `keelson up` without --only",
   });

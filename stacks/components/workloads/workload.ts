@@ -72,7 +72,7 @@ export class Workload extends pulumi.ComponentResource {
     args = parseArguments("WorkloadArgs", `Workload "${name}"`, args);
     const formerNames = aliasNames(options);
     const { engine = defaultEngine((stored) => [name, ...formerNames].includes(stored)) } = args;
-    requireUpdatableAlone(name, formerNames, engine);
+    requireUpdatableAlone([name, ...formerNames], options?.parent, engine);
     super("keelson:index:Workload", name, {}, options);
     this.#name = name;
     this.#args = args;
