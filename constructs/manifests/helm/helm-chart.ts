@@ -105,14 +105,17 @@ export class HelmChart extends Construct {
       this.#add(started.result(), inputs, engine);
       return;
     }
-    const complete = (): void => this.#awaitHelm?.();
+    const complete = (): void => {
+      if (this.#awaitHelm === undefined) return;
+      // A chart keeps failing until the program has asked for its objects, so that it never passes for one without any.
+      started.result();
+      this.#awaitHelm();
+    };
     const stopWatching = beforeChildrenAreUsed(this.node, complete);
     this.#awaitHelm = () => {
-      // A chart that has failed keeps failing, so that it never passes for one without objects.
-      const examined = started.result();
       this.#awaitHelm = undefined;
       stopWatching();
-      this.#add(examined, inputs, engine);
+      this.#add(started.result(), inputs, engine);
     };
     engine.postpone(complete);
   }

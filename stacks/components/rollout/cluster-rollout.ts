@@ -8,7 +8,6 @@ import { poolCountsVariable } from "../../state/pool-counts.ts";
 import { type RecordedRollout, rolloutType } from "../../state/recorded-rollout.ts";
 import { parseArguments } from "../arguments.ts";
 import { restoreVariable } from "../restore.ts";
-import { onNewResource } from "../../pulumi-internals/current-run.ts";
 import { Members } from "./members.ts";
 import { UpgradeRun } from "./upgrade-run.ts";
 
@@ -52,9 +51,6 @@ export class ClusterRollout extends pulumi.ComponentResource {
     new StartedRollout(name, verified, this);
     const run = new UpgradeRun(this, members, { waves, ignore, pausedBy: pausedBy(args), verified });
     members.schedule = (member, wanted) => run.versionOf(member, wanted);
-    onNewResource((type) => {
-      if (type !== "keelson:index:GeneratedSecrets") members.resourceCount += 1;
-    });
     this.registerOutputs(run.outputs());
   }
 }

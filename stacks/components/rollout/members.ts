@@ -40,8 +40,6 @@ export class Members {
   schedule: ((member: Member, wanted: string) => Promise<string>) | undefined;
   /** With a ClusterRollout, the version that each cluster gets in this run, once that is decided. */
   readonly versions = new Map<string, Promise<string>>();
-  /** With a ClusterRollout, the number of resources that the program has declared besides those of Helm charts. */
-  resourceCount = 0;
   readonly #appUpdates = new Map<string, pulumi.Resource[]>();
   #recorded: Promise<ReadonlyMap<string, RecordedCluster | undefined>> | undefined;
   #upgrades = 0;

@@ -25,6 +25,7 @@ import { parseArguments } from "../arguments.ts";
 import { Members } from "../rollout/members.ts";
 import { buildApp, type BuiltApp } from "./build-app.ts";
 import { defaultEngine, engineNamed } from "./choose-engine.ts";
+import { declaredResources } from "./declared-resources.ts";
 import type { Deployer, Engine, RenderedApp } from "./engine.ts";
 import { chartEngine } from "./helm/chart-engine.ts";
 import { declareProvisionally, finishCharts, type WaitingApp } from "./helm/waiting-app.ts";
@@ -129,23 +130,35 @@ export class Workload extends pulumi.ComponentResource {
     // The apps of a ClusterSet must claim their exports in the program's order.
     const mayPostpone = this.#shared.engine.name === "set" && clusterSet === undefined;
     const postpone = mayPostpone ? (complete: () => void) => void postponed.push(complete) : undefined;
-    const built = placeOn(this.#name, clusters, lock, runsOn).map((each) => this.#build(each, { postpone }));
+    const placed = placeOn(this.#name, clusters, lock, runsOn);
+    const resourceCount = declaredResources();
+    const built = placed.map((each) => this.#build(each, { postpone }));
+    const isRepeatable = declaredResources() === resourceCount;
     if (built[0] !== undefined) this.#deployer.declareProbes?.(built[0].namespace);
-    if (postponed.length > 0) return { built, deployed: this.#deployAfterHelm(built, postponed) };
-    return looksUp(built) ? { built, deployed: this.#deployLater(built) } : { built };
+    if (postponed.length === 0)
+      return looksUp(built) ? { built, deployed: this.#deployLater(built) } : { built };
+    const awaitHelm = (): readonly PlacedApp[] => {
+      try {
+        for (const complete of postponed) complete();
+        return built;
+      } catch (error) {
+        if (!isRepeatable) throw error;
+        // The app function may catch a chart's error, so it runs again with constructors that wait.
+        return placed.map((each) => this.#build(each, {}));
+      }
+    };
+    return { built, deployed: this.#deployAfterHelm(awaitHelm) };
   }
 
   /**
    * Waits for helm once the program has declared the Workloads that follow, so that their charts render meanwhile. That is
    * still before any guard runs, because those first await the state.
    */
-  async #deployAfterHelm(
-    built: readonly PlacedApp[],
-    postponed: readonly (() => void)[],
-  ): Promise<WorkloadOutputs> {
+  async #deployAfterHelm(awaitHelm: () => readonly PlacedApp[]): Promise<WorkloadOutputs> {
     await Promise.resolve();
+    let built: readonly PlacedApp[];
     try {
-      for (const complete of postponed) complete();
+      built = awaitHelm();
       if (!looksUp(built)) return this.#deploy(this.#renderWithImages(built));
     } catch (error) {
       ProgramRun.current().failure ??= error as Error;
@@ -206,11 +219,10 @@ export class Workload extends pulumi.ComponentResource {
       const set = clusterSet?.contextOf(this.#name, cluster);
       if (set !== undefined) useClusterSet(app, set);
     };
-    const members = Members.current();
-    const { resourceCount } = members;
+    const resourceCount = declaredResources();
     const built = buildApp(this.#name, this.#args, { name, labels, profile, replicas }, { late, prepare });
-    const isRepeatable = members.resourceCount === resourceCount;
-    const version = members.versions.get(name);
+    const isRepeatable = declaredResources() === resourceCount;
+    const version = Members.current().versions.get(name);
     const renderIfHeld = version && (async () => this.#renderIfHeld(placed, await version, isRepeatable));
     const own = { workload: this.#name, allowRemoval, isWanted, charts, renderIfHeld };
     return { ...this.#shared, ...target, ...built, ...own };

@@ -63,6 +63,7 @@ const sideBySide = (
   charts: Readonly<Record<"first" | "other" | "broken", string>>,
 ): string => `
   import { cpSync, writeFileSync } from "node:fs";
+  import { ComponentResource } from "@pulumi/pulumi";
   import { ApiObject } from "cdk8s";
   import { HelmChart } from "keelson/constructs";
   import { ExistingCluster, Workload } from "keelson/stacks";
@@ -80,6 +81,21 @@ const sideBySide = (
   workload("searched", (chart) => {
     new HelmChart(chart, "searched", { chart: other });
     chart.node.findAll().findLast(ApiObject.isApiObject).metadata.addLabel("by", "findAll");
+  });
+  workload("caught", (chart) => {
+    try {
+      new HelmChart(chart, "broken", { chart: broken });
+    } catch {
+      new HelmChart(chart, "caught", { chart: other });
+    }
+  });
+  workload("uncertain", (chart) => {
+    new ComponentResource("test:index:Beside", "beside");
+    try {
+      new HelmChart(chart, "broken", { chart: broken }).objects;
+    } catch {
+      new HelmChart(chart, "uncertain", { chart: other });
+    }
   });
   for (const name of ["one", "two"]) {
     cpSync(other, "${folder}/written", { recursive: true });
@@ -137,7 +153,8 @@ describeLong("The renders of a program's charts", () => {
       Promise.all(apps.map(async (app) => text(await read(app, "configmaps"), path)));
     assert.deepEqual(await fields("data.a", ["first", "second", "one", "two"]), ["b", "b", "one", "two"]);
     assert.deepEqual(await fields("metadata.labels.by", ["patched", "searched"]), ["objects", "findAll"]);
-    assert.equal(renders.length, 2 * 6);
+    assert.deepEqual(await fields("data.a", ["caught", "uncertain"]), ["b", "b"]);
+    assert.equal(renders.filter((name) => name !== "broken").length, 2 * 8);
     assert.notEqual(failed.code, 0);
     assert.equal(failed.output.match(/no way\n.*\[KEELSON_/gu)?.length, 1, failed.output);
     assert.equal(text(await read("giver", "configmaps", "moving"), "metadata.name"), "moving");
