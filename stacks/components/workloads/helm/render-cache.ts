@@ -1,8 +1,7 @@
 // Values can hold passwords, and pipelines share their caches. So a file's name and content both need a secret of the stack.
 import { createHmac } from "node:crypto";
-import { readdirSync, readFileSync, rmSync, statSync, utimesSync } from "node:fs";
+import { mkdirSync, readdirSync, readFileSync, rmSync, statSync, utimesSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { writeAtomically } from "../../../../constructs/manifests/helm/chart-lock.ts";
 import type { RenderCache } from "../../../../constructs/manifests/helm/engine.ts";
 import { Seal } from "../../../../delivery/store/seal.ts";
 import { messageOf } from "../../../../internal/errors.ts";
@@ -46,8 +45,11 @@ export class RenderFolder implements RenderCache {
     const name = this.#digest(`name ${key}`);
     const sealed = this.#seal.close(text, name);
     this.#attempt(() => {
+      mkdirSync(this.#options.folder, { recursive: true });
       // In a shared folder, the name may be that of another user's file, or of a link.
-      writeAtomically(join(this.#options.folder, name), sealed);
+      rmSync(join(this.#options.folder, name), { force: true });
+      // A partial file fails its authentication, so it counts as missing.
+      writeFileSync(join(this.#options.folder, name), sealed);
       this.#room -= sealed.length;
       if (this.#room < 0) this.#prune();
     });
