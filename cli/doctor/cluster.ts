@@ -117,7 +117,7 @@ function visit({ checks, known }: Context, logins: Logins, host: ReachableHost):
   return {
     host,
     login,
-    checked: login.then((runner) => runner && checkHost(checks, host, runner, known.cluster)),
+    checked: login.then((runner) => runner && checkHost(checks, host, runner, known)),
   };
 }
 

@@ -7,6 +7,7 @@ import { checkComponents } from "./components.ts";
 import type { Finding } from "./finding.ts";
 import { checkReboot } from "./reboots.ts";
 import { checkRenewal } from "./renewals.ts";
+import { repairAdvice } from "./repair.ts";
 import { checkResources } from "./resources.ts";
 import { checkUnits } from "./units.ts";
 import { fullDisk } from "./warnings.ts";
@@ -16,19 +17,22 @@ export async function checkHost(
   checks: Checks,
   host: ReachableHost,
   runner: Runner,
-  cluster: StackCluster["cluster"],
+  known: StackCluster,
 ): Promise<void> {
+  const repair = repairAdvice(host, known);
   const { name, role } = host;
   const { signal } = checks;
   const running = [
-    checks.run(`the services on ${name}`, "host", () => checkUnits(checks, host, runner)),
-    checks.run(`the resources of ${name}`, "host", () => checkResources(checks, host, runner, cluster)),
+    checks.run(`the services on ${name}`, "host", () => checkUnits(checks, host, runner, repair)),
+    checks.run(`the resources of ${name}`, "host", () => checkResources(checks, host, runner, known.cluster)),
     checks.run(`pending reboots of ${name}`, "warning", () => checkReboot(name, runner, signal)),
     checks.run(`certificate renewal on ${name}`, "warning", () => checkRenewal(name, runner, signal)),
   ];
   if (role === "controlPlane")
     running.push(
-      checks.run(`the components on ${name}`, "control-plane", () => checkComponents(host, runner, signal)),
+      checks.run(`the components on ${name}`, "control-plane", () =>
+        checkComponents(host, runner, repair, signal),
+      ),
     );
   await Promise.all(running);
 }

@@ -4,16 +4,18 @@ import type { Runner } from "../../internal/ssh/runner.ts";
 import { shorten } from "../../internal/validation/shorten.ts";
 import type { Checks } from "./checks.ts";
 import type { Finding } from "./finding.ts";
-import { repairAdvice } from "./repair.ts";
 
 /**
  * Reports keelson's services that fail on a host, each with its own error. The plan reports one that is only stopped.
  * If none fails, the last errors of the running ones may still explain an unhealthy Node.
+ *
+ * @param repair the advice for a node that stays broken
  */
 export async function checkUnits(
   checks: Checks,
   host: ReachableHost,
   runner: Runner,
+  repair: string,
 ): Promise<readonly Finding[]> {
   const { name: where, nodeName } = host;
   const units = await readUnitJournals(runner, checks.signal);
@@ -25,13 +27,13 @@ export async function checkUnits(
     checks.remark({
       about: `node ${nodeName}`,
       evidence: units.flatMap(hintOf),
-      caution: repairAdvice(host),
+      caution: repair,
     });
   return failing.map((unit) => ({
     code: "KEELSON_NODE_NOT_READY",
     where,
     message: `${unit.name} ${failureOf(unit)}: ${shorten(unit.error ?? "its journal shows no error", maxLength)}`,
-    fix: `Fix the cause that the error names, then run \`pulumi up --refresh\`. ${repairAdvice(host)}`,
+    fix: `Fix the cause that the error names, then run \`pulumi up --refresh\`. ${repair}`,
     run: ["logs", where, "--unit", unit.name],
     explains: [`unit ${where}`],
     // The kubelet exits without containerd.

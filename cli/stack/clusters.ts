@@ -38,6 +38,8 @@ export interface StackCluster {
   /** The control-plane hosts. */
   readonly hosts: readonly ReachableHost[];
   readonly workers: readonly ReachableHost[];
+  /** Whether its hosts are the machines of a `LocalCluster`. @default false */
+  readonly isLocal?: boolean;
   /** For a hosted cluster, which has no control-plane hosts: its host cluster and its pods. */
   readonly hosting?: Pick<HostedRequest, "on" | "pods">;
 }
@@ -78,6 +80,7 @@ export function clustersIn(exported: string): readonly StackCluster[] {
         kubeconfig,
         certificates,
         hosts: toReachableHosts(hosts),
+        ...(Object.values(hosts).some(({ starts }) => starts !== undefined) && { isLocal: true }),
         ...(on && pods && { hosting: { on: hostClusterOf(on), pods } }),
         ...(artifacts && { artifacts }),
         ...(digests.length > 0 && { workerDigests: Object.fromEntries(digests) }),

@@ -1,6 +1,10 @@
 import assert from "node:assert/strict";
 import { checkComponents } from "../../cli/doctor/components.ts";
-import { clusterHost } from "../support/bootstrap/bootstrap.ts";
+import { repairAdvice } from "../../cli/doctor/repair.ts";
+import { clustersIn } from "../../cli/stack/clusters.ts";
+import { cloudLabel } from "../../fleet/members/node-labels.ts";
+import { withTimeoutScale } from "../../internal/waiting/timeout-scale.ts";
+import { cluster, clusterHost } from "../support/bootstrap/bootstrap.ts";
 import { FakeRunner } from "../support/ssh/fake-runner.ts";
 import { HostTree } from "../support/bootstrap/host-tree.ts";
 
@@ -28,9 +32,15 @@ describe("keelson doctor on a control-plane host", () => {
 
   const end = (pod: string): string => tree.run(`rm /proc/${String(pods.indexOf(pod) + 1)}/comm`);
 
-  async function examine(): Promise<readonly string[]> {
-    const runner = new FakeRunner("cp1", [["sh -s", (_, stdin) => tree.run(stdin)]]);
-    const problems = await checkComponents(host, runner, signal);
+  async function examine(afterRead = (): unknown => undefined): Promise<readonly string[]> {
+    const read = (_: string, stdin: string): string => {
+      const output = tree.run(stdin);
+      afterRead();
+      return output;
+    };
+    const problems = await withTimeoutScale({ timeoutScale: 0.001 }, () =>
+      checkComponents(host, new FakeRunner("cp1", [["sh -s", read]]), "Rebuild it", signal),
+    );
     return problems.map(
       ({ where, message, fix = "", run = [] }) => `${where}: ${message}\n${fix}: keelson ${run.join(" ")}`,
     );
@@ -130,6 +140,13 @@ describe("keelson doctor on a control-plane host", () => {
 
     assert.match(etcd, /etcd is not running \(1 restart\).*\n +no space left on device/);
     assert.match(api, /kube-apiserver is not ready: \/readyz fails for etcd, etcd-readiness \(0 restarts\)/);
+    assert.deepEqual([etcd.includes("Rebuild it"), api.includes("Rebuild it")], [true, false]);
+  });
+
+  it("accepts a /readyz that fails only briefly", async () => {
+    tree.stub("kubectl", "echo '[-]etcd failed: reason withheld' >&2; exit 1");
+
+    assert.deepEqual(await examine(() => tree.stub("kubectl", "echo ok")), []);
   });
 
   it("reads the journal for a container that never started", async () => {
@@ -147,4 +164,32 @@ describe("keelson doctor on a control-plane host", () => {
       /kube-scheduler is not running \(0 restarts\).*\n +E0102 cannot mount a volume.*\nFix/,
     );
   });
+});
+
+describe("doctor's advice for a node that stays broken", () => {
+  const cloud = { labels: { [cloudLabel]: "aws" } };
+  for (const [what, role, count, machine, advice] of [
+    ["a worker", "worker", 1, {}, /`generation`/],
+    [
+      "one of three control plane hosts",
+      "controlPlane",
+      3,
+      {},
+      /are healthy, change the host's `generation`/,
+    ],
+    ["one of two control plane hosts", "controlPlane", 2, {}, /keelson restore/],
+    ["a cloud's worker", "worker", 1, cloud, /replace the machine$/],
+    ["a cloud's only control plane host", "controlPlane", 1, cloud, /keelson restore/],
+    ["a local worker", "worker", 1, { starts: 0 }, /pulumi up --replace/],
+    ["a local control plane host", "controlPlane", 3, { starts: 0 }, /cannot rebuild/],
+  ] as const) {
+    it(`names what can rebuild ${what}`, () => {
+      const hosts = Object.fromEntries(["cp1", "cp2", "cp3"].slice(0, count).map((name) => [name, machine]));
+      const type = "keelson:index:ControlPlane";
+      const resource = { urn: `urn:pulumi:a::b::${type}::c`, type, inputs: { cluster, identity: {}, hosts } };
+      const [known] = clustersIn(JSON.stringify({ deployment: { resources: [resource] } }));
+
+      assert.match(repairAdvice({ ...host, ...machine, role }, known!), advice);
+    });
+  }
 });
