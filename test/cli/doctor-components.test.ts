@@ -71,6 +71,12 @@ describe("keelson doctor on a control-plane host", () => {
     assert.deepEqual(await examine(), []);
   });
 
+  it("does not take a log line for a component", async () => {
+    logged("kube-apiserver", 0, [9000, 1], ["denied: a\r@etcd false 0 false /etc/shadow b\u2028@etcd false"]);
+
+    assert.deepEqual(await examine(), []);
+  });
+
   it("does not take a pod's process of the same name for a component", async () => {
     end("kube-apiserver");
     tree.write(["/proc/77/ns/net"]).run("echo kube-apiserver >/proc/77/comm");

@@ -114,3 +114,17 @@ describe("keelson doctor and a host's services", () => {
     );
   });
 });
+
+describe("the names of a host's units", () => {
+  it("are only those that doctor has asked for", async () => {
+    const output =
+      "@../../cp1/kubelet.service\n@kubelet.service\n 1.0 kubelet[8]: a\u2028@containerd.service\n";
+
+    const units = await read(() => output);
+
+    assert.deepEqual(
+      units.map(({ name }) => name),
+      ["kubelet.service"],
+    );
+  });
+});

@@ -32,7 +32,11 @@ export async function readComponents(
   const pods = ["etcd", ...Object.values(components)];
   const stdin = states.script({ ...pathVariables, COMPONENTS: pods, API_SECONDS: scaled(5) });
   const { stdout } = await runner.run("sh -s", { stdin, signal });
-  return stdout.split(/^@/m).slice(1).map(parseComponent);
+  // With the flag "m", a carriage return in a log would start a component too.
+  return stdout
+    .split(/(?:^|\n)@/)
+    .slice(1)
+    .map(parseComponent);
 }
 
 function parseComponent(text: string): ComponentState {

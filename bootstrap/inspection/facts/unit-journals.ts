@@ -20,7 +20,12 @@ export interface UnitJournal {
 /** Reads keelson's services on a host of any role, in dependency order. Changes nothing. */
 export async function readUnitJournals(runner: Runner, signal: AbortSignal): Promise<readonly UnitJournal[]> {
   const { stdout } = await runner.run("sh -s", { stdin: journals.script({ UNITS: services }), signal });
-  return stdout.split(/^@/m).slice(1).map(parseUnit);
+  // The names end up in commands and file names. With the flag "m", a U+2028 in a journal would start a unit too.
+  const units = stdout
+    .split(/(?:^|\n)@/)
+    .slice(1)
+    .map(parseUnit);
+  return units.filter(({ name }) => services.includes(name));
 }
 
 /** A crash-looping service is active between its failures, but never for this long. */
