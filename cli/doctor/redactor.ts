@@ -22,12 +22,27 @@ export class Redactor {
 
   /** A copy of a text, or of a value that JSON can hold. */
   redact(value: unknown): unknown {
-    if (typeof value === "string")
-      return credentials.reduce((text, form) => text.replaceAll(form, masked), this.#masker.mask(value));
+    if (typeof value === "string") return this.#redactText(value);
     if (Array.isArray(value)) return value.map((each) => this.redact(each));
     if (!isRecord(value)) return value;
     return Object.fromEntries(
       Object.entries(value).map(([key, own]) => [key, secretKey.test(key) ? masked : this.redact(own)]),
+    );
+  }
+
+  /**
+   * Masking a known secret can break the form of an unknown one, as the Base64 of a namespace's name does in a token.
+   * So the forms are also looked for in the original, and what is left of each is masked.
+   */
+  #redactText(original: string): string {
+    const found = new Set(credentials.flatMap((form) => original.match(form) ?? []));
+    const remains = [...found]
+      .filter((each) => each.length >= 6)
+      .map((each) => this.#masker.mask(each))
+      .toSorted((left, right) => right.length - left.length);
+    return [...remains, ...credentials].reduce<string>(
+      (text, each) => text.replaceAll(each, masked),
+      this.#masker.mask(original),
     );
   }
 

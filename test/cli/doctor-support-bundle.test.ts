@@ -111,6 +111,25 @@ describe("Redactor", () => {
     });
   }
 
+  for (const [what, known, text] of [
+    [
+      "a token",
+      "kube-system",
+      `using eyJhbGciOi.${Buffer.from('{"ns":"kube-system"}').toString("base64url")}.marker`,
+    ],
+    ["a header", "admin", `Authorization: Basic ${btoa("admin:")}marker`],
+    ["a field", "password", "password=marker"],
+  ] as const) {
+    it(`masks ${what} that contains the value of a Secret`, () => {
+      const redactor = new Redactor("{}");
+      redactor.addSecrets([
+        { apiVersion: "v1", kind: "Secret", metadata: { name: "a" }, stringData: { known } },
+      ]);
+
+      assert.doesNotMatch(String(redactor.redact(text)), /marker/);
+    });
+  }
+
   it("keeps the cause of an error that only speaks of a token", () => {
     const line = "failed to fetch token: Post https://10.0.0.11:6443/api: connection refused";
 
