@@ -12,11 +12,13 @@ describe("the paths of an app that doctor follows", () => {
   /** `source kind address:port` of each probe, with the name of a DNS query. */
   let sent: string[];
   let lost: RegExp | undefined;
+  let udpSocket: "answered" | "unanswered";
 
   beforeEach(() => {
     shop = new Shop();
     sent = [];
     lost = undefined;
+    udpSocket = "unanswered";
     shop.set("Gateway front", "spec.listeners", []);
   });
 
@@ -24,6 +26,7 @@ describe("the paths of an app that doctor follows", () => {
     const query = Buffer.from(data.match(/\d{3}/g)?.map((each) => Number.parseInt(each, 8)) ?? []);
     const label = query.subarray(13, 13 + (query[12] ?? 0)).toString();
     const probe = `${source!} ${kind!} ${address!}:${port!} ${label}`.trim();
+    if (kind === "udp") return `${number!} ${udpSocket}`;
     sent.push(probe);
     if (lost?.test(probe)) return `${number!} unanswered`;
     if (kind !== "dns") return `${number!} answered`;
@@ -136,6 +139,52 @@ describe("the paths of an app that doctor follows", () => {
     });
   }
 
+  const stats = { STATS_HOST: at.mail, STATS_PORT: "7000" };
+  for (const [title, variables, hasSocket, isFound] of [
+    ["with a connected socket", stats, true, false],
+    ["with a variable for its protocol", { ...stats, STATS_PROTOCOL: "UDP" }, false, false],
+    ["with a URL", { ...stats, STATS_URL: `udp://${at.mail}:7000` }, false, false],
+    ["with UDP in its variables' names", { STATS_UDP_HOST: at.mail, STATS_UDP_PORT: "7000" }, false, false],
+    ["on the port of StatsD", { ...stats, STATS_PORT: "8125" }, false, false],
+    ["that has TCP on that port", { ...stats, STATS_PORT: "8125", STATS_PROTOCOL: "tcp" }, false, true],
+    ["beside another one that has UDP", { ...stats, LOG_PROTOCOL: "udp" }, false, true],
+  ] as const) {
+    it(`${isFound ? "need" : "do not need"} TCP for a service ${title}`, async () => {
+      shop.setVariables(variables);
+      lost = new RegExp(`tcp ${at.mail}`);
+      if (hasSocket) udpSocket = "answered";
+
+      assert.equal((await found()).includes("cannot reach"), isFound);
+    });
+  }
+
+  for (const [host, failure] of [
+    ["ledger", /no such Service/],
+    ["ledger.prod", /answers NXDOMAIN/],
+  ] as const) {
+    it(`find "${host}" in the search domains of the host or the pod`, async () => {
+      shop.setVariables({ LEDGER_HOST: host, LEDGER_PORT: "5432" });
+      lost = /lookup/;
+      assert.equal(await found(), "");
+
+      lost = /lookup|search/;
+      assert.match(await found(), failure);
+
+      shop.set("Deployment web", "spec.template.spec.dnsConfig.searches", ["corp.test"]);
+      assert.equal(await found(), "");
+    });
+  }
+
+  it("do not take an SRV record or an action of a load balancer for a Service", async () => {
+    shop.setVariables({ ALERTS: "dnssrv+http://_web._tcp.db.shop.svc" });
+    const backend = { service: { name: "ssl-redirect", port: { name: "use-annotation" } } };
+    const spec = { rules: [{ http: { paths: [{ backend }] } }] };
+    const metadata = { name: "front", namespace: "shop" };
+    shop.declare({ apiVersion: "networking.k8s.io/v1", kind: "Ingress", metadata, spec });
+
+    assert.doesNotMatch(await found(), /it names/);
+  });
+
   it("are not followed where the program's own policy denies them", async () => {
     shop.declare(shopPolicy("db", { podSelector: db, ingress: [{ from: [{ podSelector: db }] }] }));
     lost = new RegExp(`^${at.web} tcp .*:5432`);
@@ -239,6 +288,27 @@ describe("the paths of an app that doctor follows", () => {
 
     it("carry none that another app would get", async () => {
       shop.add(route("other", "/readyz", { name: "db", port: 5432 }));
+
+      assert.equal(await asks(), false);
+    });
+
+    const listener = (allowedRoutes: object) => [{ protocol: "HTTP", port: 443, allowedRoutes }];
+    for (const [title, name, field, value] of [
+      ["names another port", "HTTPRoute", "spec.parentRefs", [{ name: "front", port: 80 }]],
+      ["has a Service as its parent", "HTTPRoute", "spec.parentRefs", [{ name: "front", kind: "Service" }]],
+      ["is of another kind", "Gateway", "spec.listeners", listener({ kinds: [{ kind: "GRPCRoute" }] })],
+      ["may not be selected", "Gateway", "spec.listeners", listener({ namespaces: { from: "Selector" } })],
+    ] as const) {
+      it(`carry none to a listener if the route ${title}`, async () => {
+        shop.set(`${name} front`, field, value);
+
+        assert.deepEqual([await found(), shop.notChecked], ["", []]);
+      });
+    }
+
+    it("carry none if the readiness probe goes to another host", async () => {
+      const readinessProbe = { httpGet: { host: "192.0.2.1", path: "/readyz", port: 8080 } };
+      shop.set("Deployment web", "spec.template.spec.containers", [{ name: "web", readinessProbe }]);
 
       assert.equal(await asks(), false);
     });

@@ -11,10 +11,11 @@ const library = shellFile(import.meta.url, "./pod-traffic.sh");
 export interface PodRequest {
   /**
    * - `tcp` opens a connection, and sends nothing.
-   * - `dns` asks a name server for `name`, and `lookup` asks those of the host.
+   * - `dns` asks a name server for `name`, and `lookup` asks those of the host. `search` adds its search domains.
+   * - `udp` sends nothing. It is answered if the pod has a UDP socket that is connected to the address.
    * - `large` exchanges packets of full size with a pod of the network check.
    */
-  readonly kind: "tcp" | "dns" | "lookup" | "large";
+  readonly kind: "tcp" | "udp" | "dns" | "lookup" | "search" | "large";
   /** The pod's IP address. @default - the host sends it */
   readonly source?: string | undefined;
   readonly address: string;
@@ -74,7 +75,7 @@ const replyLine = /^(\d+) (answered|refused|unanswered)([ \da-f]*)$/gmu;
 function isValid({ kind, source, address, name }: PodRequest): boolean {
   return (
     (source === undefined || mayProbe(source)) &&
-    (kind === "lookup" || mayProbe(address)) &&
+    (kind === "lookup" || kind === "search" || mayProbe(address)) &&
     (name === undefined || isDnsName(name))
   );
 }
@@ -90,7 +91,9 @@ function wordsOf({
     [...bytes].map((byte) => `\\${byte.toString(8).padStart(3, "0")}`).join("");
   const data = {
     tcp: "",
+    udp: "",
     lookup: name,
+    search: name,
     dns: escaped(dnsQuery(name)),
     large: escaped(paddedQueryStart(padding)),
   };

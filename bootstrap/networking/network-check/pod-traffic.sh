@@ -76,9 +76,20 @@ send_large() {
   esac
 }
 
+# Sends nothing. Prints "answered" if the pod has a UDP socket that is connected to the address and port.
+send_udp() {
+  sockets=$(nsenter --net="$namespace" ss -Hun dst "[$1]:$2") || return
+  if [ -n "$sockets" ]; then echo answered; else echo unanswered; fi
+}
+
 # Asks the host's own name servers for the name in DATA.
 send_lookup() {
-  timeout "$SECONDS_EACH" getent -s dns ahosts "$3." >/dev/null
+  send_search "$1" "$2" "$3."
+}
+
+# Without the final dot, the host's search domains are tried too.
+send_search() {
+  timeout "$SECONDS_EACH" getent -s dns ahosts "$3" >/dev/null
   case $? in
     0) echo answered ;;
     2 | 124) echo unanswered ;;

@@ -16,6 +16,8 @@ export interface Dependency {
    * it is that of a Service.
    */
   readonly isCertain: boolean;
+  /** Whether its variables say that it has UDP, or its port is one for which that is usual. @default false */
+  readonly isUdp?: boolean;
 }
 
 /** The addresses in a workload's template. Its pods do not count, because a node can create pods. */
@@ -27,6 +29,9 @@ export function dependenciesOf(snapshot: Snapshot, workload: KubeObject): readon
     .map((port) => integer(port, "containerPort"));
   const concealed = snapshot.members.find(({ object }) => object === workload)?.concealed ?? [];
   const isPublic = (value: unknown): boolean => !concealed.includes(String(value));
+  // Doctor does not know what a name means with the pod's own search domains.
+  const isPlain = (host: string): boolean =>
+    isIP(host) !== 0 || itemsAt(spec, "dnsConfig.searches").length === 0;
   const found = containers.flatMap((container) => {
     const variables = new Map(
       [...variablesOf(snapshot, workload, container)].filter(([, value]) => isPublic(value)),
@@ -34,7 +39,10 @@ export function dependenciesOf(snapshot: Snapshot, workload: KubeObject): readon
     const texts = [...variables.values(), ...itemsAt(container, "command"), ...itemsAt(container, "args")];
     return [
       // A server's own public name and port look the same.
-      ...pairsIn(variables).map((pair) => ({ ...pair, isCertain: !ownPorts.includes(pair.port) })),
+      ...pairsIn(variables).map((pair) => ({
+        ...pair,
+        isCertain: !ownPorts.includes(pair.port) && isPlain(pair.host),
+      })),
       ...texts.filter(isPublic).flatMap((each) => addressesIn(String(each))),
     ];
   });
@@ -42,7 +50,8 @@ export function dependenciesOf(snapshot: Snapshot, workload: KubeObject): readon
   const usable = found
     .map((each) => ({ ...each, host: each.host.toLowerCase().replace(/\.$/u, "") }))
     .filter(({ host, port = 1 }) => (isIP(host) || isDnsName(host)) && port > 0 && port < 65_536)
-    .filter(({ host }) => !["localhost", ...aliases].includes(host))
+    // An underscore starts the name of an SRV record.
+    .filter(({ host }) => !["localhost", ...aliases].includes(host) && !host.startsWith("_"))
     .toSorted((left, right) => Number(left.isCertain) - Number(right.isCertain));
   return [...new Map(usable.map((each) => [`${each.host} ${String(each.port)}`, each])).values()];
 }
@@ -98,12 +107,27 @@ function variablesOf(
   return new Map([...imported, ...listed]);
 }
 
-function pairsIn(variables: ReadonlyMap<string, string>): readonly { host: string; port: number }[] {
+function pairsIn(
+  variables: ReadonlyMap<string, string>,
+): readonly { host: string; port: number; isUdp: boolean }[] {
   return [...variables].flatMap(([name, host]) => {
-    const port = name.endsWith("_HOST") ? variables.get(name.replace(/HOST$/u, "PORT")) : undefined;
-    return port !== undefined && /^\d+$/u.test(port) ? [{ host, port: Number(port) }] : [];
+    const prefix = name.replace(/HOST$/u, "");
+    const port = name.endsWith("_HOST") ? variables.get(`${prefix}PORT`) : undefined;
+    if (port === undefined || !/^\d+$/u.test(port)) return [];
+    // Such as `LOG_PROTOCOL=udp`, or the `LOG_URL` that `uses` makes of a scheme.
+    const [, stated] =
+      [...variables]
+        .map(([other, value]) => other.startsWith(prefix) && /^(udp|tcp)[46]?(?::|$)/iu.exec(value))
+        .find((match) => match !== false && match !== null) ?? [];
+    const isUdp = stated
+      ? stated.toLowerCase() === "udp"
+      : /(?:^|_)UDP_/u.test(name) || udpPorts.has(Number(port));
+    return [{ host, port: Number(port), isUdp }];
   });
 }
+
+/** NTP, SNMP, syslog, RADIUS, Jaeger's agent, StatsD and GELF. Their clients often connect no socket. */
+const udpPorts = new Set([123, 161, 162, 514, 1812, 1813, 6831, 6832, 8125, 9125, 12_201]);
 
 /** A URL, whose user and password are left out, or a whole value of the form `host:port`. */
 const address =

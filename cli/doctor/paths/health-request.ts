@@ -69,7 +69,10 @@ function pathOn(container: unknown, port: number | undefined): string | undefine
   const wanted = valueAt(probe, "port");
   const named = itemsAt(container, "ports").find((each) => text(each, "name") === wanted);
   const path = text(probe, "path") || "/";
-  const isSame = text(probe, "scheme") !== "HTTPS" && itemsAt(probe, "httpHeaders").length === 0;
+  const isSame =
+    text(probe, "scheme") !== "HTTPS" &&
+    text(probe, "host") === "" &&
+    itemsAt(probe, "httpHeaders").length === 0;
   return port !== undefined &&
     (valueAt(named, "containerPort") ?? wanted) === port &&
     isSame &&

@@ -1,5 +1,5 @@
 // The links through which a pod resolves a name. Pure.
-import type { Reply } from "../../../bootstrap/networking/network-check/pod-requests.ts";
+import type { PodRequest, Reply } from "../../../bootstrap/networking/network-check/pod-requests.ts";
 import { nthAddress, parseCidr } from "../../../clusters/cidr.ts";
 import { itemsAt, text } from "../../../internal/kube/model/fields.ts";
 import type { KubeObject } from "../../../internal/kube/model/object.ts";
@@ -97,12 +97,12 @@ export function nameLink(scene: Scene, resolver: Resolver, name: string, options
   const query = { kind: "dns", source: origin.pod.status?.podIP, address, port: 53, name } as const;
   const lookup = { kind: "lookup", address: "", port: 53, name } as const;
   return {
-    sends: { from: origin.host, requests: isService ? [query] : [query, lookup] },
+    sends: { from: origin.host, requests: isService ? [query] : [query, lookup, searchFor(name)] },
     pods: [origin.pod],
-    test: ([reply = { result: "unknown" }, onHost]) => {
+    test: ([reply = { result: "unknown" }, onHost, searched]) => {
       const why = failureOf(reply, expected);
       if (reply.dns) onAnswer?.(reply.dns.addresses);
-      if (why === undefined) return undefined;
+      if (why === undefined || isRelative(reply, onHost, searched)) return undefined;
       const failure = `${describeOrigin(origin)} cannot resolve "${name}": the name server ${address} ${why}`;
       const hostResolves = onHost?.result === "answered";
       const denied = reply.dns ? undefined : policyFault(scene, denials, failure);
@@ -114,6 +114,16 @@ export function nameLink(scene: Scene, resolver: Resolver, name: string, options
       return { ...fault, isSuspect: isUncertain && !hostResolves };
     },
   };
+}
+
+/** Asks whether a name exists in one of the host's search domains, which the kubelet gives to its pods too. */
+export function searchFor(name: string): PodRequest {
+  return { kind: "search", address: "", port: 53, name };
+}
+
+/** Whether a name exists only with a search domain. */
+function isRelative({ dns }: Reply, onHost: Reply | undefined, searched: Reply | undefined): boolean {
+  return dns?.code === "NXDOMAIN" && onHost?.result !== "answered" && searched?.result === "answered";
 }
 
 function failureOf({ dns }: Reply, expected: string | undefined): string | undefined {

@@ -13,6 +13,7 @@ import {
   nameLink,
   type Resolver,
   resolverOf,
+  searchFor,
   usesHostDns,
 } from "./names.ts";
 import type { Fault, Link, Path } from "./path.ts";
@@ -106,7 +107,12 @@ function pathsTo(caller: Caller, dependency: Dependency): readonly Path[] {
   // The search domains of a pod turn a single label into the name of a Service.
   if (service === undefined && (host.includes(".") || isIP(host))) return externalPaths(caller, dependency);
   const fault = wrongAddress(caller, `it names "${host}", but there is no such Service`);
-  return [{ links: [], fault, isUncertain: !isCertain && service === undefined }];
+  const [client] = caller.clients;
+  if (service === "missing" || !isCertain || client === undefined)
+    return [{ links: [], fault, isUncertain: !isCertain && service === undefined }];
+  // They end with those of its host, which may know the name.
+  const sends = { from: client.origin.host, requests: [searchFor(host)] };
+  return [{ links: [{ sends, test: ([reply]) => (reply?.result === "answered" ? undefined : fault) }] }];
 }
 
 function wrongAddress({ scene, workload }: Caller, message: string, service?: Service): Fault {
@@ -165,11 +171,14 @@ function clusterIpLinks(scene: Scene, origin: Origin, target: Target): readonly 
     : [];
 }
 
-/** An address that may only be a link is resolved, and gets no connection. */
-function externalPaths({ scene, clients }: Caller, { host, port, isCertain }: Dependency): readonly Path[] {
+/** An address that may only be a link, or has UDP, is resolved and gets no connection. */
+function externalPaths(
+  { scene, clients }: Caller,
+  { host, port, isCertain, isUdp = false }: Dependency,
+): readonly Path[] {
   return clients.flatMap(({ origin, resolver, dns }): readonly Path[] => {
     const connect = (address: string): readonly Link[] =>
-      isCertain && port !== undefined && mayProbe(address)
+      isCertain && !isUdp && port !== undefined && mayProbe(address)
         ? externalLinks(scene, origin, host, { address, port })
         : [];
     if (isIP(host)) return [{ links: connect(host) }];
@@ -201,10 +210,19 @@ function externalLinks(
         cause: where,
         where,
         message: `${failure}: ${result === "refused" ? "the connection is refused" : "the connection gets no answer"}`,
-        fix: `Check that this service is running, and that the program has its address. Then check that the firewalls on ${origin.host.name} and on the way admit the traffic, and that the host masquerades its pods' addresses`,
+        fix: `Check that this service is running, and that the program has its address. Then check that the firewalls on ${origin.host.name} and on the way admit the traffic, and that the host masquerades its pods' addresses. If the service has only UDP, say so with a variable such as X_PROTOCOL=udp beside X_HOST`,
         run: ["ssh", origin.host.name, `${origin.host.sudo}nft list ruleset; ip route`],
         explainedBy: groundOf(scene, origin),
       },
   );
-  return [link];
+  // A pod that uses the address with UDP needs no TCP.
+  const udp = { kind: "udp", source: origin.pod.status?.podIP, ...to } as const;
+  return [
+    {
+      ...link,
+      sends: { from: origin.host, requests: [...(link.sends?.requests ?? []), udp] },
+      test: (replies, seconds) =>
+        replies[1]?.result === "answered" ? undefined : link.test(replies, seconds),
+    },
+  ];
 }

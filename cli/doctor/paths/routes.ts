@@ -54,6 +54,7 @@ export function listenersOf({ gateways }: Snapshot, route: KubeObject): readonly
       });
   }
   return itemsAt(route, "spec.parentRefs").flatMap((parent) => {
+    if (!["", "Gateway"].includes(text(parent, "kind"))) return [];
     const gateway = findIn(
       gateways,
       text(parent, "namespace") || route.metadata.namespace,
@@ -62,6 +63,7 @@ export function listenersOf({ gateways }: Snapshot, route: KubeObject): readonly
     const address = text(itemsAt(gateway, "status.addresses")[0], "value");
     return itemsAt(gateway, "spec.listeners")
       .filter((listener) => ["", text(listener, "name")].includes(text(parent, "sectionName")))
+      .filter((listener) => [undefined, integer(listener, "port")].includes(integer(parent, "port")))
       .filter(
         (listener) =>
           ["HTTP", "HTTPS"].includes(text(listener, "protocol")) && isAttachable(listener, gateway, route),
@@ -92,9 +94,11 @@ function covers(pattern: string, host: string): boolean {
 
 /** A listener with a namespace selector is left out, because it may not be meant for the route. */
 function isAttachable(listener: unknown, gateway: KubeObject | undefined, route: KubeObject): boolean {
+  const from = text(listener, "allowedRoutes.namespaces.from") || "Same";
+  const kinds = itemsAt(listener, "allowedRoutes.kinds").map((each) => text(each, "kind"));
   return (
-    text(listener, "allowedRoutes.namespaces.from") === "All" ||
-    gateway?.metadata.namespace === route.metadata.namespace
+    (kinds.length === 0 || kinds.includes(route.kind)) &&
+    (from === "All" || (from === "Same" && gateway?.metadata.namespace === route.metadata.namespace))
   );
 }
 
@@ -143,7 +147,8 @@ function ingressRules(route: KubeObject, rule: unknown): readonly Rule[] {
       path: text(each, "path") || "/",
       isExact: text(each, "pathType") === "Exact",
       isPlain,
-      backends: name === "" ? [] : [{ namespace, name, port }],
+      // With this port, the name is that of an action of the AWS Load Balancer Controller.
+      backends: name === "" || port === "use-annotation" ? [] : [{ namespace, name, port }],
     };
   });
 }

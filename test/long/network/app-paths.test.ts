@@ -56,6 +56,13 @@ describe("doctor's probes in network namespaces", function () {
     assert.equal(await readFile(join(network.folder, "received"), "utf8"), "proxy GET shop.test/readyz\n");
   });
 
+  it("need no TCP for an address to which the pod has connected a UDP socket", async () => {
+    shop.setVariables({ STATS_HOST: at.mail, STATS_PORT: "7000" });
+    await network.connectUdp("w1-web", at.mail, 7000);
+
+    assert.deepEqual(await doctor(), []);
+  });
+
   const faults: Readonly<Record<string, readonly [start: () => unknown, found: RegExp]>> = {
     "a port on which nothing listens": [
       () => {

@@ -105,6 +105,12 @@ export class ShopNetwork {
     );
   }
 
+  /** Opens a socket of both IP families in a pod, as Java does. It sends nothing. */
+  connectUdp(pod: string, address: string, port: number): Promise<void> {
+    const script = `require("node:dgram").createSocket("udp6").connect(${String(port)}, "::ffff:${address}", () => console.log())`;
+    return this.#serve(pod, [process.execPath, "-e", script]);
+  }
+
   /** It runs only the scripts that need no systemd, and sees only its own pods' namespaces. */
   runner(host: string, prelude = ""): FakeRunner {
     const own = `findmnt() { command findmnt "$@" | grep /${this.#prefix}-${host}-; }`;
