@@ -5,16 +5,19 @@ import { selectorText } from "../../internal/kube/model/label-selector.ts";
 import { keyOf, kindOf } from "../../internal/kube/model/object-id.ts";
 import { type KubeObject, nameOf } from "../../internal/kube/model/object.ts";
 import {
+  isLost,
   isReadyOnReachableNodes,
   isStoppedByLostPods,
   type PlacedPods,
   placePods,
   stalledPods,
+  wasBrokenBefore,
+  isTroubled,
 } from "../../internal/kube/model/readiness-nodes.ts";
 import type { ObjectStatus } from "../../internal/kube/model/readiness-rules.ts";
 import { statusOf } from "../../internal/kube/model/readiness.ts";
 import type { Session } from "../api/session.ts";
-import { isOwnedBy, podsOf, readLostNodes } from "./pods.ts";
+import { isOwnedBy, podsOf, readNodes } from "./pods.ts";
 
 /** Computes the status of a live object. */
 export type StatusOf = (live: KubeObject) => ObjectStatus;
@@ -33,21 +36,50 @@ export async function readStatuses(
   const unready = live.filter(
     (each) => workloadKinds.has(kindOf(each)) && ["InProgress", "Failed"].includes(statusOf(each).status),
   );
-  const lostNodes = unready.length === 0 ? [] : await readLostNodes(session);
-  if (lostNodes.length === 0) return statusOf;
+  const nodes = unready.length === 0 ? [] : await readNodes(session);
   const statuses = new Map<string, ObjectStatus>();
   for (const workload of unready) {
-    const placed = placePods(workload, await podsOf(session, workload), lostNodes);
-    if (placed.lost.length === 0) continue;
-    const pods = { ...placed, revision: await latestRevision(session, workload) };
-    statuses.set(keyOf(workload), statusBesideLost(workload, pods, continuesRollouts));
-    if (continuesRollouts) await continueRollout(session, workload, pods);
+    const pods = await readPlacedPods(session, workload, nodes);
+    if (pods === undefined) continue;
+    const status = statusBesideLost(workload, pods, continuesRollouts);
+    statuses.set(keyOf(workload), status);
+    if (!continuesRollouts) continue;
+    if (status.status === "Current" && pods.broken?.length) warnOnce(session, workload, status.message);
+    await continueRollout(session, workload, pods);
   }
   return (object) => statuses.get(keyOf(object)) ?? statusOf(object);
 }
 
+/** Undefined if none of them is lost. Only a DaemonSet is bound to a broken node, so only it leaves one out. */
+async function readPlacedPods(
+  session: Session,
+  workload: KubeObject,
+  nodes: readonly KubeObject[],
+): Promise<PlacedPods | undefined> {
+  const namesOf = (some: readonly KubeObject[]): readonly string[] =>
+    some.map(({ metadata }) => metadata.name);
+  const lost = nodes.filter(isLost);
+  const troubled = workload.kind === "DaemonSet" ? nodes.filter(isTroubled) : [];
+  if (lost.length + troubled.length === 0) return undefined;
+  const latest = await latestRevision(session, workload);
+  const broken = troubled.filter((node) => latest && wasBrokenBefore(node, workload, latest));
+  const placed = placePods(workload, await podsOf(session, workload), namesOf(lost), namesOf(broken));
+  const revision = latest?.metadata.labels?.["controller-revision-hash"];
+  return placed.lost.length === 0 ? undefined : { ...placed, revision };
+}
+
+const warnedOf = new WeakMap<Session, Set<string>>();
+
+/** An update of the cluster names a node that is not Ready, but not one that is under pressure. */
+function warnOnce(session: Session, workload: KubeObject, message: string): void {
+  const object = keyOf(workload);
+  const warned = warnedOf.get(session) ?? new Set<string>();
+  if (!warned.has(object)) session.emit({ type: "warning", object, message });
+  warnedOf.set(session, warned.add(object));
+}
+
 /** Unlike a StatefulSet, a DaemonSet does not have it in its status. */
-async function latestRevision(session: Session, workload: KubeObject): Promise<string | undefined> {
+async function latestRevision(session: Session, workload: KubeObject): Promise<KubeObject | undefined> {
   if (workload.kind !== "DaemonSet") return undefined;
   const kind = await session.paths.find("apps/v1", "ControllerRevision", session.signal);
   if (kind === undefined) return undefined;
@@ -59,25 +91,26 @@ async function latestRevision(session: Session, workload: KubeObject): Promise<s
   const [latest] = revisions
     .filter((each) => isOwnedBy(each, workload))
     .sort((left, right) => (integer(right, "revision") ?? 0) - (integer(left, "revision") ?? 0));
-  return latest?.metadata.labels?.["controller-revision-hash"];
+  return latest;
 }
 
 function statusBesideLost(workload: KubeObject, pods: PlacedPods, isAwaited: boolean): ObjectStatus {
   const nodes = [...new Set(pods.lost.map((pod) => text(pod, "spec.nodeName")))].join(", ");
+  const which = pods.broken?.length ? "unhealthy" : "unreachable";
   if (isReadyOnReachableNodes(workload, pods))
-    return { status: "Current", message: `it is ready, except on unreachable nodes (${nodes})` };
+    return { status: "Current", message: `it is ready, except on ${which} nodes (${nodes})` };
   if (isAwaited && isStoppedByLostPods(workload, pods))
     return {
       status: "Failed",
       message: `Kubernetes stops its rollout at its pods on unreachable nodes (${nodes}). Start those hosts, or remove them from the program. If one is powered off, \`kubectl taint node <name> node.kubernetes.io/out-of-service=:NoExecute\` releases its pods; remove that taint when it is back`,
     };
   const { status, message } = statusOf(workload);
-  return { status, message: `${message}, and it has pods on unreachable nodes (${nodes})` };
+  return { status, message: `${message}, and it has pods on ${which} nodes (${nodes})` };
 }
 
 async function continueRollout(session: Session, workload: KubeObject, pods: PlacedPods): Promise<void> {
   for (const pod of stalledPods(workload, pods)) {
-    const why = `replacing ${nameOf(pod)}, because unreachable nodes have stopped its DaemonSet's rollout`;
+    const why = `replacing ${nameOf(pod)}, because unhealthy nodes have stopped its DaemonSet's rollout`;
     session.emit({ type: "waiting", why });
     await session.api.delete(Pod, pod.metadata);
   }

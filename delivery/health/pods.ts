@@ -20,8 +20,12 @@ export function isOwnedBy({ metadata }: KubeObject, workload: KubeObject): boole
 
 /** The names of the nodes whose kubelets do not report. Empty without the RBAC permission to list nodes. */
 export async function readLostNodes(session: Session): Promise<readonly string[]> {
+  return (await readNodes(session)).filter(isLost).map(({ metadata }) => metadata.name);
+}
+
+/** Empty without the RBAC permission to list them. */
+export async function readNodes(session: Session): Promise<readonly KubeObject[]> {
   // A control plane without nodes, such as kcp, does not serve the kind.
   if ((await session.paths.find("v1", "Node", session.signal)) === undefined) return [];
-  const nodes = await session.api.list(Node).catch(ifForbidden([]));
-  return nodes.filter(isLost).map(({ metadata }) => metadata.name);
+  return session.api.list(Node).catch(ifForbidden([]));
 }

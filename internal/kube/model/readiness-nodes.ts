@@ -12,6 +12,8 @@ export interface PlacedPods {
   readonly others: readonly KubeObject[];
   /** The hash of a DaemonSet's latest template. After a revert, pods of an earlier generation have it too. @default - unknown */
   readonly revision?: string | undefined;
+  /** The nodes that still report, and whose pods are among the lost ones. @default - none */
+  readonly broken?: readonly string[];
 }
 
 /** A running kubelet without a CNI reports Ready=False. The node controller sets Unknown for an unreachable one. */
@@ -19,21 +21,56 @@ export function isLost(node: KubeObject): boolean {
   return conditionOf(node, "Ready")?.["status"] === "Unknown";
 }
 
-/** Sorts the pods that a workload selects. Those of another controller, and those that have finished, are left out. */
+/** Whether a node reports a condition in which its kubelet starts no ordinary pod. */
+export function isTroubled(node: KubeObject): boolean {
+  return troublesOf(node).length > 0;
+}
+
+/**
+ * Whether a node that still reports has been unable to start a DaemonSet's pods since before it got its latest template,
+ * which therefore is not the cause. A DaemonSet keeps its pod there, and counts it against `maxUnavailable`.
+ *
+ * @param revision the ControllerRevision of that template
+ */
+export function wasBrokenBefore(node: KubeObject, daemonSet: KubeObject, revision: KubeObject): boolean {
+  // A revert updates the revision of the earlier template.
+  const { creationTimestamp, managedFields = [] } = revision.metadata;
+  const times = [creationTimestamp, ...managedFields.map((entry) => text(entry, "time"))];
+  const since = Math.max(...times.map((time) => Date.parse(time ?? "") || 0));
+  // The kubelet starts such a pod without a CNI plugin, and the pod may be what installs one.
+  const mayCure = (trouble: unknown): boolean =>
+    valueAt(daemonSet, "spec.template.spec.hostNetwork") === true &&
+    text(trouble, "message").includes("NetworkReady=false");
+  return troublesOf(node).some(
+    (each) => Date.parse(text(each, "lastTransitionTime")) < since && !mayCure(each),
+  );
+}
+
+/**
+ * Sorts the pods that a workload selects. Those of another controller, and those that have finished, are left out.
+ *
+ * @param brokenNodes those whose pods count as lost unless they serve. A kubelet under pressure ends each new one at once
+ */
 export function placePods(
   workload: KubeObject,
   selected: readonly KubeObject[],
   lostNodes: readonly string[],
+  brokenNodes: readonly string[] = [],
 ): PlacedPods {
   const isOwn = ({ metadata: { ownerReferences = [] } }: KubeObject): boolean =>
     ownerReferences.every(({ kind, uid }) =>
       workload.kind === "Deployment" ? kind === "ReplicaSet" : uid === workload.metadata.uid,
     );
+  const own = selected.filter(isOwn);
+  const broken = brokenNodes.filter((name) => {
+    const there = own.filter((pod) => nodeOf(pod) === name);
+    return there.length > 0 && !there.some(isServing);
+  });
   const { lost = [], others = [] } = Object.groupBy(
-    selected.filter((pod) => isOwn(pod) && !hasEnded(pod)),
-    (pod) => (lostNodes.includes(text(pod, "spec.nodeName")) ? "lost" : "others"),
+    own.filter((pod) => !hasEnded(pod) || broken.includes(nodeOf(pod))),
+    (pod) => ([lostNodes, broken].some((names) => names.includes(nodeOf(pod))) ? "lost" : "others"),
   );
-  return { lost, others };
+  return { lost, others, broken };
 }
 
 /** Whether a Deployment, StatefulSet or DaemonSet lacks nothing but its pods on lost nodes, and has others that serve. */
@@ -42,6 +79,8 @@ export function isReadyOnReachableNodes(workload: KubeObject, pods: PlacedPods):
   return (
     lost > 0 &&
     isRolledOut(workload, lost) &&
+    // The counts may still include a pod that was just deleted.
+    pods.others.length >= rolloutOf(workload).desired - lost &&
     pods.others.every((pod) => isServing(pod) && !isOutdated(workload, pod, pods.revision))
   );
 }
@@ -52,12 +91,13 @@ export function isReadyOnReachableNodes(workload: KubeObject, pods: PlacedPods):
  */
 export function stalledPods(
   workload: KubeObject,
-  { lost, others, revision }: PlacedPods,
+  { lost, others, revision, broken = [] }: PlacedPods,
 ): readonly KubeObject[] {
   if (workload.kind !== "DaemonSet" || text(workload, "spec.updateStrategy.type") !== "RollingUpdate")
     return [];
   // The new version may be why its node is lost, and would then take down one node after another.
-  if (lost.some((pod) => hasLatestGeneration(workload, pod) && text(pod, "status.startTime") !== ""))
+  const suspects = lost.filter((pod) => !broken.includes(nodeOf(pod)));
+  if (suspects.some((pod) => hasLatestGeneration(workload, pod) && text(pod, "status.startTime") !== ""))
     return [];
   const { isObserved, desired, available } = rolloutOf(workload);
   const field = "spec.updateStrategy.rollingUpdate.maxUnavailable";
@@ -97,6 +137,20 @@ function replacesPodsInTurn(workload: KubeObject): boolean {
   );
 }
 
+/** Under memory pressure, the kubelet still admits a DaemonSet's pods (pkg/kubelet/eviction/eviction_manager.go). */
+function troublesOf(node: KubeObject): readonly unknown[] {
+  return Object.entries({ Ready: "False", DiskPressure: "True", PIDPressure: "True" }).flatMap(
+    ([type, status]) => {
+      const condition = conditionOf(node, type);
+      return text(condition, "status") === status ? [condition] : [];
+    },
+  );
+}
+
+function nodeOf(pod: KubeObject): string {
+  return text(pod, "spec.nodeName");
+}
+
 function ordinalOf({ metadata }: KubeObject): number {
   return Number(metadata.name.split("-").at(-1));
 }
@@ -108,7 +162,7 @@ function countedAsDesired(workload: KubeObject, lost: readonly KubeObject[]): nu
   if (workload.kind === "Deployment")
     return lost.filter(({ metadata }) => metadata.deletionTimestamp === undefined).length;
   // A DaemonSet that does not tolerate a lost node's taint no longer wants the pod that it has there.
-  const nodes = new Set(lost.map((pod) => text(pod, "spec.nodeName")));
+  const nodes = new Set(lost.map(nodeOf));
   return Math.max(0, nodes.size - (integer(workload, "status.numberMisscheduled") ?? 0));
 }
 
