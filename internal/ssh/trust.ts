@@ -76,7 +76,7 @@ export function keyRefused(host: string, trust: Trust, presented: Buffer): Keels
   }
   return refuse(
     `but ${source} pins ${keys.map(describeKey).join(" or ")}`,
-    `If the host was reinstalled, ${renewal}. Otherwise another machine may be using its address`,
+    `keelson has not logged in. If the host was reinstalled, ${renewal}. Otherwise another machine may be using its address`,
   );
 }
 

@@ -2,6 +2,8 @@ import assert from "node:assert/strict";
 import { mkdtemp, readFile, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { unlessDeferred } from "../../../bootstrap/core/host/defer.ts";
+import { operationOn } from "../../support/bootstrap/bootstrap.ts";
 import { KeelsonError } from "../../../internal/errors.ts";
 import { fingerprint, parseHostKeys } from "../../../internal/ssh/host-keys.ts";
 import { SshHosts } from "../../support/ssh/ssh-hosts.ts";
@@ -34,6 +36,20 @@ describe("the key of an SSH host", () => {
         assert.ok(error.message.includes(fingerprintOf(key)), error.message);
       return true;
     });
+  });
+
+  it("gets no login and no command when it has changed, also from a run that goes on without the host", async () => {
+    const [pinned, presented] = [makeKey(), makeKey()];
+    const server = await hosts.server({ hostKeys: [presented.privateKey] });
+    const runner = hosts.runner(server.port, { hostKey: pinned.publicKey });
+    const said: string[] = [];
+    const { operation } = operationOn([], { onDeferred: ({ message }) => said.push(message) });
+
+    const isDone = await unlessDeferred(operation, "w1", () => runner.run("cat", { stdin: "token" }), true);
+
+    assert.deepEqual([isDone, server.offered, server.commands], [false, [], []]);
+    assert.match(said.join(), /stay pending: .*\[KEELSON_HOST_KEY_CHANGED\].*not logged in.*another machine/);
+    for (const key of [pinned, presented]) assert.ok(said.join().includes(fingerprintOf(key)));
   });
 
   it("is refused when it changed since the first contact, and the fix names the file", async () => {
