@@ -118,18 +118,11 @@ async function diagnoseClusters(
     return {
       of: `cluster ${name}`,
       cluster: name,
-      problems: complete(withRecorded(checks.findings, work.get(name) ?? []), args, checks),
+      problems: complete([...checks.findings, ...(work.get(name) ?? [])], args, checks),
       notChecked: [...checks.notChecked],
       notes: known ? clusterOrigin(known) : [],
     };
   });
-}
-
-/** Adds the work that the state records, unless a plan has just found the same. */
-function withRecorded(found: readonly Finding[], recorded: readonly Finding[]): readonly Finding[] {
-  const isFound = (place: string, step: string): boolean =>
-    found.some(({ where, steps }) => where === place && steps?.includes(step));
-  return [...found, ...recorded.filter(({ where, steps }) => !steps?.every((step) => isFound(where, step)))];
 }
 
 function complete(

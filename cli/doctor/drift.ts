@@ -131,7 +131,6 @@ function differences(intents: readonly Planned[], { workers }: StackCluster): re
       message: own.some(({ kind }) => kind === "join")
         ? "the host is not part of the cluster: it was reset or reinstalled, has lost its data, or has not joined yet"
         : `differs from the program; the next update would ${steps.join("; ")}`,
-      steps,
       sparesNode: own.every(({ phase }) => phase !== undefined && !isNeededByKubelet(phase)),
       // Starting a service again does not help while it fails by itself.
       ...(own.every(({ kind }) => kind === "start") && { explainedBy: [`unit ${where}`] }),

@@ -44,8 +44,6 @@ export interface Finding extends Problem {
   readonly isSuspect?: boolean;
   /** For a finding about a host, whether its Node stays healthy in spite of it. @default false */
   readonly sparesNode?: boolean;
-  /** What the next update would do about it. @default - not known */
-  readonly steps?: readonly string[];
   /** The command that fixes it or shows its cause. @default - the command that explains its code */
   readonly run?: Command;
   /** A step that may be needed afterwards. `advice` leads up to its command. @default - none */

@@ -94,7 +94,7 @@ function pendingDeletion(
 }
 
 function workOf(resource: ExportedResource): readonly Finding[] {
-  const { urn, inputs, outputs, initErrors = [] } = resource;
+  const { urn, type, inputs, outputs, initErrors = [] } = resource;
   const app = isOfApp(resource)
     ? `${isOfAddOn(resource) ? "add-on" : "app"} ${appNameOf(resource)}`
     : undefined;
@@ -105,11 +105,12 @@ function workOf(resource: ExportedResource): readonly Finding[] {
   if (failure !== undefined) return [{ ...common, where, message: `its last update failed: ${failure}` }];
   const unread = text(outputs, "unread");
   if (unread !== "") return [{ ...common, where, message: `the last update has skipped it: ${unread}` }];
+  // Doctor runs their plans, whose result is newer than that of the last refresh.
+  if (/:(?:ControlPlane|ClusterServices|WorkerNode)$/u.test(type)) return [];
   return itemsAt(outputs, "pending").map((change) => ({
     ...common,
     where: app ?? text(change, "host"),
     message: `differs from the program; the next update would ${text(change, "what")}`,
-    steps: [text(change, "what")],
   }));
 }
 

@@ -61,6 +61,15 @@ describe("keelson doctor and the hosts' plans", () => {
     );
   });
 
+  it("does not repeat what the last refresh has found, once the host is as declared again", async () => {
+    const type = "keelson:index:WorkerNode";
+    const outputs = { pending: [{ host: "w1", kind: "wait", what: "wait until the Node is Ready" }] };
+    const urn = `urn:pulumi:prod::shop::${type}::w1`;
+    cluster.resources.push({ urn, type, inputs: { cluster: { name: "edge" } }, outputs });
+
+    assert.deepEqual(await found(), []);
+  });
+
   it("runs the other hosts' plans while a control plane host and a worker are down", async () => {
     cluster.dead.add("cp1").add("w2");
     stopForwarding("cp2");

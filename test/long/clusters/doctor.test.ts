@@ -216,7 +216,10 @@ describe("keelson doctor with a real API server", function () {
         rest.some(({ where }) => where === "app shop"),
         result.output,
       );
-      assert.match(rest.find(({ kind }) => kind === "pending")!.message, /would restart the kubelet/);
+      assert.match(
+        rest.find(({ kind }) => kind === "pending")!.message,
+        /has skipped it: cp1 is unreachable/,
+      );
       assert.match(result.output, /Not checked: host cp2 \(cluster edge\): the time ran out/);
       assert.match(succeed(await shell(first!.command)).stdout, /^Name: +cp1$/m);
     } finally {
@@ -321,7 +324,7 @@ describe("keelson doctor with a real API server", function () {
       urn: "urn:pulumi:edge::platform::keelson:index:ControlPlane::edge",
       type: "keelson:index:ControlPlane",
       inputs: { cluster: { ...cluster, name: "edge", endpoint }, identity, hosts },
-      outputs: { kubeconfig: server.kubeconfig, pending: [{ host: "cp1", what: "restart the kubelet" }] },
+      outputs: { kubeconfig: server.kubeconfig, unread: "cp1 is unreachable" },
     };
     const file = join(project.folder, "state.json");
     await writeFile(file, JSON.stringify({ version: 3, deployment: { resources: [resource] } }));
