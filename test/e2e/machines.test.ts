@@ -72,6 +72,22 @@ describe("local machines on this computer", function () {
       }
     });
 
+    it("can be reached from the port of a connection that has just ended", async () => {
+      const machine = await localMachines().create(spec);
+      const { hostname } = new URL(machine.mirror);
+      const server = await listen(hostname);
+      const range = "/proc/sys/net/ipv4/ip_local_port_range";
+      const greet = `timeout 5 bash -c 'cat </dev/tcp/${hostname}/${String(portOf(server))}' 2>&1`;
+      const closed = "while ss -Htan sport = :40000 | grep -q LAST-ACK; do sleep 0.1; done";
+
+      const greetings = await sshTo(
+        machine,
+        `all=$(cat ${range}); echo 40000 40000 >${range}; ${greet}; ${closed}; ${greet}; echo "$all" >${range}`,
+      ).finally(() => server.close());
+
+      assert.equal(greetings, "hello\nhello\n");
+    });
+
     it("keeps its address when it is started again", async () => {
       const { mirror } = await localMachines().create(spec);
       const [pid] = (await readFile(fleet.mirrorRecord, "utf8")).split(" ");

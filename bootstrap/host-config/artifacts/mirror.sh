@@ -29,11 +29,7 @@ get_with_bash() {
   local rest=${1#http://} port=80 status line
   local host=${rest%%/*}
   if [[ $host == *:* ]]; then port=${host##*:} host=${host%:*}; fi
-  # A firewall may refuse a connection from the port of another that has just ended, so it is tried twice.
-  if ! exec 3<>"/dev/tcp/$host/$port"; then
-    sleep 0.2
-    exec 3<>"/dev/tcp/$host/$port" || return
-  fi
+  exec 3<>"/dev/tcp/$host/$port" || return
   printf 'GET /%s HTTP/1.0\r\nHost: %s\r\n\r\n' "${rest#*/}" "$host" >&3 || return
   IFS= read -r status <&3 || return
   if [[ $status != *" 200"* ]]; then

@@ -32,6 +32,14 @@ export function bridgeRules(listing: string, filtersBridges: boolean, bridge: st
  */
 export function isolationRuleset({ bridge, gateway }: FleetLink, matchesSocket: boolean): string {
   const table = `table inet ${tableOf(bridge)}`;
+  // A connection from the port of one that has just ended finds a socket in TIME_WAIT. Only `transparent` matches that.
+  const open = matchesSocket
+    ? [
+        "socket wildcard 0 accept",
+        "socket wildcard 1 goto refuse",
+        "meta l4proto tcp socket transparent 0 accept",
+      ]
+    : ["accept"];
   return `${table}
 delete ${table}
 ${table} {
@@ -40,7 +48,10 @@ ${table} {
     iifname != "${bridge}" return
     ct state established,related accept
     meta l4proto { icmp, ipv6-icmp } accept
-    ip daddr ${gateway} ${matchesSocket ? "socket wildcard 0 " : ""}accept
+    ${open.map((rule) => `ip daddr ${gateway} ${rule}`).join("\n    ")}
+    goto refuse
+  }
+  chain refuse {
     meta l4proto tcp reject with tcp reset
     reject
   }

@@ -34,6 +34,7 @@ describe("boundary", () => {
       "ct state established,related accept",
       "meta l4proto { icmp, ipv6-icmp } accept",
       "ip daddr 10.128.0.1 socket wildcard 0 accept",
+      "ip daddr 10.128.0.1 meta l4proto tcp socket transparent 0 accept",
     ]);
     assert.ok(rules.indexOf("reject") > rules.indexOf(accepted.at(-1) ?? ""));
   });
