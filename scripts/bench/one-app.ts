@@ -7,6 +7,7 @@ import { parseArgs, promisify } from "node:util";
 import { Deployment } from "../../internal/kube/model/kinds.ts";
 import { quote } from "../../internal/shell/quote.ts";
 import { cacheDirectory } from "../../internal/toolchain/settings.ts";
+import { yamlText } from "../../internal/validation/yaml-text.ts";
 import type { ChartsSettings } from "./charts-program/index.ts";
 import { chartsIn, leaveNetwork, startQuietCluster, untilApplied } from "./support/chart-lab.ts";
 import { type Cost, measure, medianCost } from "./support/children-cost.ts";
@@ -176,7 +177,7 @@ async function compareHelmfile(kubeconfig: string): Promise<void> {
       chart,
       values: [...valuesFiles, ...(name === values.app ? [{ image: { tag: nextTag() } }] : [])],
     }));
-    await writeFile(file, JSON.stringify({ kubeVersion: "1.35.0", releases }));
+    await writeFile(file, yamlText({ kubeVersion: "1.35.0", releases }));
     const env = { ...process.env, KUBECONFIG: kubeconfig, XDG_CACHE_HOME: folder };
     await run("helmfile", ["--file", file, ...words, "--skip-deps"], { env, maxBuffer: Infinity });
   };
