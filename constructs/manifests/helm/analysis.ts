@@ -1,6 +1,7 @@
 import { KeelsonError } from "../../../internal/errors.ts";
 import type { Manifest } from "../../core/manifest.ts";
 import { apiVersionsOf } from "./api-versions.ts";
+import { mayHaveCrdsFolder } from "./chart-text.ts";
 import { findLookups, type Lookup, lookupRequests } from "./lookups.ts";
 import { isFromCrdsFolder } from "./renders.ts";
 import { compareWithUpgrade, type UpgradeDifferences } from "./upgrade.ts";
@@ -122,7 +123,9 @@ function renderInstall(given: Release, values: unknown, inputs: readonly LateInp
       checksSchema,
     );
     if (mayUpgrade) more.push(requestFor(release, stated, { checksSchema, isUpgrade: true }));
-    const requests = [requestFor(release, stated, { checksSchema }), second, ...(isFinal ? more : [])];
+    // The APIs of a `crds/` folder are among the inputs of every later render.
+    const ahead = isFinal ? [second, ...more] : mayHaveCrdsFolder(release.source) ? [] : [second];
+    const requests = [requestFor(release, stated, { checksSchema }), ...ahead];
     if (release.withCluster === undefined) for (const request of requests) release.renders.prepare(request);
     return render(release);
   };

@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
 import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";
-import { isAbsolute, join, relative } from "node:path";
+import { basename, dirname, isAbsolute, join, relative } from "node:path";
 import { gunzipSync } from "node:zlib";
 import type { ChartSource } from "./chart-source.ts";
 import { withTemporaryFolder } from "./run-helm.ts";
@@ -13,6 +13,13 @@ export function mayMention(source: ChartSource, words: readonly string[]): boole
 /** Whether a chart is known to contain this text. */
 export function surelyMentions(source: ChartSource, text: string): boolean {
   return search(source, (content) => content.includes(text), false);
+}
+
+/** Whether a chart or one of its subcharts may have a `crds/` folder. An archive has its files' paths in its content. */
+export function mayHaveCrdsFolder(source: ChartSource): boolean {
+  return mayHave(source, "a crds folder", (content, path) =>
+    path === undefined ? content.includes("/crds/") : basename(dirname(path)) === "crds",
+  );
 }
 
 /** Whether a template of a chart may depend on the time at which it is rendered, or on the time zone. */
@@ -75,7 +82,8 @@ function ignoresGit(chart: string): boolean {
   return existsSync(path) && /^\.git\/?\s*$/mu.test(readFileSync(path, "utf8"));
 }
 
-type Test = (content: Buffer) => boolean;
+/** An unpacked archive has no `path`. */
+type Test = (content: Buffer, path?: string) => boolean;
 
 function mayHave(source: ChartSource, name: string, test: Test): boolean {
   const known = searches.get(source) ?? new Map<string, boolean>();
@@ -85,9 +93,9 @@ function mayHave(source: ChartSource, name: string, test: Test): boolean {
 }
 
 function search(source: ChartSource, test: Test, ifUnsure: boolean): boolean {
-  const isIn = ({ content }: ChartFile): boolean => {
+  const isIn = ({ content, path }: ChartFile): boolean => {
     if (content === undefined) return ifUnsure;
-    if (!content.subarray(0, gzipStart.length).equals(gzipStart)) return test(content);
+    if (!content.subarray(0, gzipStart.length).equals(gzipStart)) return test(content, path);
     const unpacked = gunzipSync(content, { maxOutputLength: maxUnpackedBytes });
     // An archive inside an archive is not searched.
     return (ifUnsure && unpacked.includes(gzipStart)) || test(unpacked);

@@ -3,7 +3,7 @@ import { chmodSync, readFileSync, writeFileSync } from "node:fs";
 import { delimiter, join } from "node:path";
 import { text, valueAt } from "../../../internal/kube/model/fields.ts";
 import { resolve } from "../../../internal/toolchain/resolve.ts";
-import { dataTemplate, writeChart } from "../../support/charts/charts.ts";
+import { crdFile, dataTemplate, writeChart } from "../../support/charts/charts.ts";
 import { EngineProject } from "../../support/engine/project.ts";
 import { useFileTrees } from "../../support/harness/file-tree.ts";
 import { describeLong } from "../../support/harness/long.ts";
@@ -17,6 +17,7 @@ const templates = {
   random: dataTemplate("Secret", "notes", "stringData", "password: {{ randAlphaNum 24 | quote }}"),
   slow: dataTemplate("ConfigMap", "notes", "data", found),
   wiki: dataTemplate("ConfigMap", "notes", "data", found),
+  operator: dataTemplate("ConfigMap", "notes", "data", found),
 };
 
 /**
@@ -165,7 +166,10 @@ describeLong("The renders of a program's charts", () => {
     const folder = tree({});
     const charts = Object.entries(templates).map(([name, template]) => [
       name,
-      writeChart(folder, { "templates/a.yaml": template }),
+      writeChart(folder, {
+        "templates/a.yaml": template,
+        ...(name === "operator" && { "crds/a.yaml": crdFile() }),
+      }),
     ]);
     const env = await open(folder, slowHelm, program(folder, Object.fromEntries(charts) as object));
 
@@ -179,7 +183,7 @@ describeLong("The renders of a program's charts", () => {
       name,
       renders.filter((each) => each === name).length,
     ]);
-    // Two show what is generated or looked up. With lookup, two more have the cluster's answer.
-    assert.deepEqual(Object.fromEntries(counts), { plain: 2, random: 2, slow: 4, wiki: 4 });
+    // Two show what is generated or looked up. With lookup, two more have the cluster's answer. One finds the CRDs.
+    assert.deepEqual(Object.fromEntries(counts), { plain: 2, random: 2, slow: 4, wiki: 4, operator: 5 });
   });
 });
