@@ -8,6 +8,8 @@ export LC_ALL=C
 
 # The API server's headers have about 100 characters.
 header='^eyJ[A-Za-z0-9_-]{1,250}\.'
+newline='
+'
 
 list_headers() {
   scan_volumes '[^/]+' "$header" || return
@@ -35,16 +37,17 @@ copy_to_plugin() {
 scan_volumes() (
   [ -e "$KUBELET_PATH/pods" ] || exit 0
   cd "$KUBELET_PATH/pods" || exit
+  exec 3>&1
   # shellcheck disable=SC2016 # The inner shell expands the variables.
-  find -L . -ignore_readdir_race -regextype posix-extended -mindepth 1 \
+  errors=$(find -L . -ignore_readdir_race -regextype posix-extended -mindepth 1 \
     \( ! -regex "\\./$1(/volumes(/kubernetes\\.io~projected(/.*)?)?)?" -o -name '..*' \) -prune -o \
     -type f -exec sh -c '
       search() { grep -aoHZE -m 1 "$0" "$@" || [ $? = 1 ]; }
-      search "$@" 2>/dev/null || for file; do search "$file" || [ ! -e "$file" ] || exit; done' "$2" {} + ||
-    fail "cannot read the projected volumes in $KUBELET_PATH/pods"
+      search "$@" 2>/dev/null || for file; do search "$file" || [ ! -e "$file" ] || exit; done' "$2" {} + 2>&1 >&3) ||
+    fail "cannot read the projected volumes in $KUBELET_PATH/pods: ${errors##*"$newline"}"
 )
 
 fail() {
-  echo "$1" >&2
+  printf '%s\n' "$1" >&2
   exit 1
 }

@@ -122,11 +122,11 @@ describe("the tokens of a host's pods", () => {
   for (const name of ["find", "grep"]) {
     it(`are unknown while ${name} fails, so the rotation stops`, async () => {
       put(volume("web"), token(former, "shop:web"));
-      stub(name, "exit 2");
+      stub(name, "echo Input/output error >&2; exit 2");
 
       await assert.rejects(
         briefly(() => renew(hostWith())),
-        /old service account key cannot be revoked.*cannot read the projected volumes/,
+        /old service account key cannot be revoked.*cannot read the projected volumes in .*: Input\/output error/,
       );
     });
   }
