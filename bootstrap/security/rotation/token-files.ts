@@ -11,7 +11,7 @@ export const pluginToken = `${paths.cniConfig}/calico-token`;
 
 /** A file that may be a token. A pod's author chooses the names and contents in its volumes, so both are untrusted. */
 export interface TokenFile {
-  /** `pluginToken`, or a path that is relative to the kubelet's folder `pods`. */
+  /** `pluginToken`, or `UID/volumes/kubernetes.io~projected/VOLUME/..data/FILE` in the kubelet's folder `pods`. */
   readonly path: string;
   /** Undefined if it cannot be decoded. */
   readonly header: Part | undefined;
@@ -50,7 +50,7 @@ export function podOf({ path }: TokenFile, pods: readonly Pod[]): Pod | undefine
 
 /** Whether the kubelet requests this token for the pod, as opposed to copying it from a Secret or a ConfigMap. Pure. */
 export function isIssuedFor({ spec }: Pod, { path }: TokenFile): boolean {
-  const [volume, ...below] = path.split("/").slice(3);
+  const [volume, , ...below] = path.split("/").slice(3);
   const sources = spec?.volumes?.find(({ name }) => name === volume)?.projected?.sources ?? [];
   return sources.some(
     ({ serviceAccountToken: token }) => token && posix.normalize(token.path ?? "") === below.join("/"),

@@ -12,7 +12,7 @@ newline='
 '
 
 list_headers() {
-  scan_volumes '[^/]+' "$header" || return
+  scan_volumes "" "$header" || return
   [ -e "$PLUGIN_TOKEN" ] || return 0
   # This file is always meant to be a token, so it is listed even if it has no header.
   start=$(grep -aoE -m 1 "$header" "$PLUGIN_TOKEN") || [ $? = 1 ] || fail "cannot read $PLUGIN_TOKEN"
@@ -31,19 +31,21 @@ copy_to_plugin() {
   umask 077 && cat "$1" >"$PLUGIN_TOKEN.new" && mv -f "$PLUGIN_TOKEN.new" "$PLUGIN_TOKEN"
 }
 
-# scan_volumes POD_UID PATTERN: both are regular expressions. The search enters only projected volumes,
-# because a dead network volume would block it. There it follows the kubelet's links, and skips the folders
-# behind them, which may be outdated. A file that has vanished with its pod is no error.
+# scan_volumes UID_PREFIX PATTERN: the search enters only projected volumes, because a dead network volume would
+# block it. There it reads the folder that "..data" links to. Other folders may be outdated, and the link to a token
+# belongs to the pod's user, so that fs.protected_symlinks keeps even root from following it.
+# A file that has vanished with its pod is no error.
 scan_volumes() (
   [ -e "$KUBELET_PATH/pods" ] || exit 0
   cd "$KUBELET_PATH/pods" || exit
+  pattern=$2
+  set -- ./"$1"*/volumes/kubernetes.io~projected/*/..data
+  [ $# -gt 1 ] || [ -e "$1" ] || exit 0
   exec 3>&1
   # shellcheck disable=SC2016 # The inner shell expands the variables.
-  errors=$(find -L . -ignore_readdir_race -regextype posix-extended -mindepth 1 \
-    \( ! -regex "\\./$1(/volumes(/kubernetes\\.io~projected(/.*)?)?)?" -o -name '..*' \) -prune -o \
-    -type f -exec sh -c '
+  errors=$(find -H "$@" -ignore_readdir_race -type f -exec sh -c '
       search() { grep -aoHZE -m 1 "$0" "$@" || [ $? = 1 ]; }
-      search "$@" 2>/dev/null || for file; do search "$file" || [ ! -e "$file" ] || exit; done' "$2" {} + 2>&1 >&3) ||
+      search "$@" 2>/dev/null || for file; do search "$file" || [ ! -e "$file" ] || exit; done' "$pattern" {} + 2>&1 >&3) ||
     fail "cannot read the projected volumes in $KUBELET_PATH/pods: ${errors##*"$newline"}"
 )
 

@@ -41,7 +41,7 @@ describe("the tokens of a host's pods", () => {
   });
 
   const volume = (name: string): string =>
-    `/var/lib/kubelet/pods/${name}/volumes/kubernetes.io~projected/kube-api-access/token`;
+    `/var/lib/kubelet/pods/${name}/volumes/kubernetes.io~projected/kube-api-access/..data/token`;
   const plugin = "/etc/cni/net.d/calico-token";
   const canalLog = "/var/log/pods/kube-system_canal-x7k2p_canal/flannel/0.log";
 
@@ -153,12 +153,13 @@ describe("the tokens of a host's pods", () => {
     });
   }
 
-  it("are read through the kubelet's links, also in subfolders, and not from its outdated folders", async () => {
-    const folder = dirname(volume("web"));
+  it("are read from the kubelet's current folder, also in subfolders, and without the links to them", async () => {
+    const folder = dirname(dirname(volume("web")));
     put(`${folder}/..2026_01/a/token`, token(former, "shop:web"));
     put(`${folder}/..2026_02/a/token`, token(former, "shop:web"));
     symlinkSync("..2026_02", join(root, folder, "..data"));
-    for (const name of ["a", "removed"]) symlinkSync(`..data/${name}`, join(root, folder, name));
+    // A loop stands for the link of a pod's user, which root may not follow.
+    symlinkSync("a", join(root, folder, "a"));
     const web = pod("web", { serviceAccountToken: { path: "a/token" } });
     await assert.rejects(
       briefly(() => renew(hostWith(), web)),
@@ -178,7 +179,7 @@ describe("the tokens of a host's pods", () => {
       for (const name of ["", "\n./x y\n", "'$(exit 1)*"])
         put(`${volume("web")}${name}${String(index)}`, content);
     put(
-      "/var/lib/kubelet/pods/db/volumes/kubernetes.io~nfs/volumes/kubernetes.io~projected/a/token",
+      "/var/lib/kubelet/pods/db/volumes/kubernetes.io~nfs/volumes/kubernetes.io~projected/a/..data/token",
       contents[0]!,
     );
 
