@@ -29,7 +29,7 @@ export async function compareWithState(declaration: AppDeclaration): Promise<Com
   const app = run.declare(declaration);
   await app.complete;
   const stored = await run.stored;
-  if (run.failure !== undefined) throw run.failure;
+  await run.requireNoFailure();
   if (stored.length === 0) return { run, app, own: undefined, beside: [] };
   const namesake = await findStoredByName(run, app);
   const id = await idOf(app, namesake);

@@ -1,12 +1,15 @@
+import { setImmediate } from "node:timers/promises";
 import type * as pulumi from "@pulumi/pulumi";
 import type { Hosting } from "../../clusters/cluster.ts";
 import type { RecordedAccess } from "../../fleet/store/stack-records.ts";
 import { idOf, idText } from "../../internal/kube/model/object-id.ts";
 import type { KubeObject } from "../../internal/kube/model/object.ts";
+import { pause } from "../../internal/waiting/pause.ts";
 import type { Cluster } from "../cluster/cluster.ts";
-import { currentRun } from "../pulumi-internals/current-run.ts";
+import { watchProgram } from "../pulumi-internals/after-program.ts";
+import { currentRun, hasEngine } from "../pulumi-internals/current-run.ts";
 import type { LateValues } from "../rendering/late-values.ts";
-import { stateBeforeRun } from "../sdk/stack-facts.ts";
+import { graceMs, stateBeforeRun } from "../sdk/stack-facts.ts";
 import { fleetRequest } from "../state/fleet-request.ts";
 import type { ChartRelease } from "./match-moves.ts";
 import { type EngineName, type StoredApp, storedApps } from "./stored-apps.ts";
@@ -76,8 +79,15 @@ export class ProgramRun {
   readonly carried = new Set<string>();
   /** The program's credentials for each stored app that was checked, if they are new and lead to its cluster. */
   readonly newCredentials = new Map<StoredApp, Promise<RecordedAccess | undefined>>();
-  /** The error of a Workload that has failed after its constructor. The guards lack its objects, so they refuse all apps. */
+  /** The names of the program's Workloads, each with those in its `aliases`. */
+  readonly workloads = new Map<string, readonly string[]>();
+  /** The error that has kept the program from declaring an app. The guards lack its objects, so they refuse all apps. */
   failure: Error | undefined;
+  readonly #program = watchProgram();
+  /** Resolves once the code that has declared the latest Workload has finished, failed or reached an `await`. */
+  #paused: Promise<void> | undefined;
+  #graceEnd: number | undefined;
+  #runningApps = 0;
   readonly #byLabel = new Map<string, DeclaredApp[]>();
   #storedByLabel: Promise<ReadonlyMap<string, readonly StoredApp[]>> | undefined;
 
@@ -87,6 +97,53 @@ export class ProgramRun {
     const run = runs.get(monitor) ?? new ProgramRun();
     runs.set(monitor, run);
     return run;
+  }
+
+  /** Notes a Workload. An error of the code that follows it may have kept the program from declaring others. */
+  addWorkload(name: string, formerNames: readonly string[]): void {
+    this.workloads.set(name, formerNames);
+    // Node reports an uncaught error before the next task. The guards wait for that, so it is none of theirs.
+    this.#paused = setImmediate().then(() => {
+      this.failure ??= this.#program.error();
+    });
+  }
+
+  /** Follows an app function to its end. An async one that throws has added only some of its objects. */
+  async follow(app: Promise<void>): Promise<void> {
+    this.#runningApps++;
+    try {
+      await app;
+    } catch (error) {
+      this.failure ??= error as Error;
+      throw error;
+    } finally {
+      this.#runningApps--;
+    }
+  }
+
+  /** Rejects with the error that has kept the program from declaring all that it was about to. */
+  async requireNoFailure(): Promise<void> {
+    await this.#paused;
+    if (this.failure !== undefined) throw this.failure;
+  }
+
+  /**
+   * Which of these stored apps the program has no Workload for. One may still follow an `await`, so this waits for it,
+   * and rejects if the program fails meanwhile. The wait is limited, because the program may be awaiting the caller.
+   */
+  async awaitWorkloads(apps: readonly StoredApp[]): Promise<readonly StoredApp[]> {
+    const end = (this.#graceEnd ??= performance.now() + graceMs);
+    for (;;) {
+      await this.requireNoFailure();
+      const names = new Set([...this.workloads].flat(2));
+      const missing = apps.filter(({ workload, label }) => !names.has(workload) && !this.#byLabel.has(label));
+      const mayFollow = missing.length > 0 && !this.#program.hasEnded();
+      if (!hasEngine() || (!mayFollow && this.#runningApps === 0)) return missing;
+      const error = this.#program.error();
+      if (error !== undefined) throw error;
+      if (performance.now() >= end) return missing;
+      await pause(100);
+    }
   }
 
   /** Declaring an app again as it is returns the same object, so that what was derived from it stays valid. */

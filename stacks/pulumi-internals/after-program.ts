@@ -1,7 +1,7 @@
 import { setImmediate } from "node:timers/promises";
 import * as pulumi from "@pulumi/pulumi";
 import { quote } from "../../internal/shell/quote.ts";
-import { currentRun } from "./current-run.ts";
+import { currentRun, hasEngine } from "./current-run.ts";
 import { promiseOf } from "./promise-of.ts";
 import { inlineWorkspace, isProgramProcess } from "./workspace.ts";
 import { getStore } from "./runtime-store.ts";
@@ -10,6 +10,8 @@ import { engineLog } from "./engine-log.ts";
 /** With this exit code, Pulumi's language host adds no message of its own. After the last step, the engine adds a short one. */
 const failedAfterLogging = 32;
 
+/** The first uncaught error of a program that the Pulumi CLI started. */
+let uncaught: Error | undefined;
 const failedResources: pulumi.Resource[] = [];
 const heldErrors = new WeakMap<object, readonly (readonly [message: string, resource: pulumi.Resource])[]>();
 
@@ -57,9 +59,9 @@ function exitAsFailed(): void {
  */
 export function afterProgram(check: () => Promise<void>): void {
   if (!isProgramProcess()) return;
-  const hasFailed = watchForFailure();
+  watchForFailure();
   process.once("beforeExit", (exitCode) => {
-    if (exitCode !== 0 || hasFailed() || pulumi.runtime.getStackResource() === undefined) return;
+    if (exitCode !== 0 || uncaught !== undefined || pulumi.runtime.getStackResource() === undefined) return;
     void check();
   });
 }
@@ -81,15 +83,37 @@ export function failOnExit(error: Error): () => void {
  * A program that throws has not declared all its apps, and Pulumi deletes nothing after it. The SDK catches the error
  * and sets the exit code only after `beforeExit`.
  */
-function watchForFailure(): () => boolean {
-  let hasFailed = false;
-  const note = (): void => {
-    hasFailed = true;
+function watchForFailure(): void {
+  const note = (error: unknown): void => {
+    uncaught ??= asError(error);
   };
   process.on("uncaughtExceptionMonitor", note);
   // The only listener would keep Node from ending a process that the SDK does not run.
   if (process.listenerCount("unhandledRejection") > 0) process.on("unhandledRejection", note);
-  return () => hasFailed;
+}
+
+function asError(thrown: unknown): Error {
+  return thrown instanceof Error ? thrown : new Error(String(thrown));
+}
+
+/** How far a program has come. The SDK goes on registering the resources that were declared before an error. */
+export interface ProgramProgress {
+  /** Whether it has returned, and its outputs have resolved. */
+  readonly hasEnded: () => boolean;
+  readonly error: () => Error | undefined;
+}
+
+/** Follows the current program. An inline program shares its process, so only its own result counts. */
+export function watchProgram(): ProgramProgress {
+  const stack = pulumi.runtime.getStackResource();
+  let hasEnded = false;
+  let thrown: Error | undefined;
+  if (stack !== undefined && hasEngine())
+    promiseOf(stack.outputs).then(
+      () => (hasEnded = true),
+      (error: unknown) => (thrown = asError(error)),
+    );
+  return { hasEnded: () => hasEnded, error: () => uncaught ?? thrown };
 }
 
 /** Waits until a program that shares its process has resolved its outputs and registered its resources. */

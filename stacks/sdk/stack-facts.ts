@@ -18,8 +18,8 @@ import type { StoredResource } from "../pulumi-internals/stack-state.ts";
 
 const identityType = "keelson:index:ClusterIdentity";
 
-/** How long to wait for a cluster that the program declares only after an `await`. */
-const graceMs = 10_000;
+/** How long to wait for a cluster or an app that the program declares only after an `await`. */
+export const graceMs = 10_000;
 
 interface Run {
   /** Every resource that gets facts waits for this, so it has none of this run's changes to them or their dependents. */

@@ -81,6 +81,7 @@ export class Workload extends pulumi.ComponentResource {
     const timeouts = pickDefined(options ?? {}, ["customTimeouts"]);
     this.#shared = { engine: engineNamed(engine), formerNames, timeouts, dependsOn: options?.dependsOn };
     this.#deployer = this.#shared.engine.open(name, { ...args, wait, parent: this, formerNames });
+    ProgramRun.current().addWorkload(name, formerNames);
     const skipped = skipWorkload(this, [name, ...formerNames], args);
     if (skipped !== undefined) {
       this.#deployer.declareProbes?.(skipped.namespace);
@@ -222,9 +223,10 @@ export class Workload extends pulumi.ComponentResource {
     const resourceCount = declaredResources();
     const built = buildApp(this.#name, this.#args, { name, labels, profile, replicas }, { late, prepare });
     const isRepeatable = declaredResources() === resourceCount;
+    const complete = ProgramRun.current().follow(built.complete);
     const version = Members.current().versions.get(name);
     const renderIfHeld = version && (async () => this.#renderIfHeld(placed, await version, isRepeatable));
-    const own = { workload: this.#name, allowRemoval, isWanted, charts, renderIfHeld };
+    const own = { workload: this.#name, allowRemoval, isWanted, charts, renderIfHeld, complete };
     return { ...this.#shared, ...target, ...built, ...own };
   }
 

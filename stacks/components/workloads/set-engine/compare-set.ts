@@ -1,4 +1,5 @@
 import { isDeepStrictEqual } from "node:util";
+import * as pulumi from "@pulumi/pulumi";
 import { type Inventory, partOfLabel, setId } from "../../../../delivery/inventory/apply-set.ts";
 import { findAllLive } from "../../../../delivery/inventory/live-state.ts";
 import type { Problem } from "../../../../internal/errors.ts";
@@ -49,6 +50,9 @@ export async function compareSet(declaration: AppDeclaration, wanted: Inventory)
   const comparison = await compareWithState(declaration);
   const { run, app, own, beside } = comparison;
   const before = continueStored(comparison);
+  // A set deletes objects while the program runs, so it must first know the apps to which they may have moved.
+  if (before !== undefined && !pulumi.runtime.isDryRun())
+    await run.awaitWorkloads(beside.filter((each) => each !== before && !run.leavesAlone(each)));
   if (run.updatesAlone(app.workload)) throwIfAppProblems(app, await checkAlone(comparison, before));
   await checkLocation(comparison);
   const inventory = before?.inventory?.namespace === wanted.namespace ? before.inventory : wanted;
