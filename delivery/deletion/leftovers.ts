@@ -2,7 +2,9 @@ import type { KubeObject } from "../../internal/kube/model/object.ts";
 import { leavesOf } from "../diff.ts";
 import type { Inventory } from "../inventory/apply-set.ts";
 import type { Loss } from "./data-loss.ts";
-import { text } from "../../internal/kube/model/fields.ts";
+import { autoscalersOf, replicasField } from "../../internal/kube/model/autoscaling.ts";
+import { isVersionOf } from "../../internal/kube/model/job.ts";
+import { text, valueAt } from "../../internal/kube/model/fields.ts";
 import { hasController } from "../inventory/membership.ts";
 import { isHook } from "../hooks.ts";
 import { type DeclaredBeside, successorsIn } from "../inventory/siblings.ts";
@@ -53,11 +55,17 @@ export function leftoversOf(
   return dropped.map((object) => {
     const movesTo = successorOf(object);
     if (movesTo !== undefined) return { object, stays: true, isHeld: true, movesTo };
-    if (beside.isPartial === true && !isHook(object))
+    if (beside.isPartial === true && !isHook(object) && !wanted.some((each) => replaces(each, object)))
       return { object, stays: true, isHeld: true, mayMove: true };
     if (moving.some((each) => usesInPods(each, object))) return { object, stays: true, isHeld: true };
     return { object, stays: isKept(object) || hasController(object) || needed.has(providedBy(object)) };
   });
+}
+
+/** Whether an object of the release takes a dropped one's place, and is not in effect beside it. That is then no move. */
+function replaces(wanted: KubeObject, dropped: KubeObject): boolean {
+  const setsReplicas = valueAt(wanted, replicasField) !== undefined;
+  return isVersionOf(dropped, wanted) || (setsReplicas && autoscalersOf(wanted, [dropped]).length > 0);
 }
 
 /** Whether the pods of a workload may need an object to start. Any value of the pod spec counts as a reference. */

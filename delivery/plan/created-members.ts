@@ -10,6 +10,7 @@ import type { CreatedMembers } from "../inventory/apply-set.ts";
 import type { Release } from "../inventory/desired.ts";
 import { shortId } from "../inventory/digest.ts";
 import type { LiveState } from "../inventory/live-state.ts";
+import { isLeaving } from "../inventory/siblings.ts";
 import type { Step } from "./step.ts";
 
 /** All annotations of the inventory share 256 KiB. A member beyond this number is deleted last, like any other. */
@@ -59,8 +60,9 @@ export function fromFailedRelease(
   { seen, release }: NextRelease,
   { unfinished }: CreatedMembers,
 ): (dropped: KubeObject) => boolean {
-  // A return to the last finished release needs no record, which keelson 0.5 and earlier did not write.
-  if (release.digest === seen.record.release) return () => true;
+  // A return to the last finished release needs no record, which keelson 0.5 and earlier did not write. That release
+  // has itself left the members that it has marked.
+  if (release.digest === seen.record.release) return (dropped) => !isLeaving(dropped);
   const ids = new Set(unfinished);
   return (dropped) => ids.has(shortId(keyOf(dropped)));
 }

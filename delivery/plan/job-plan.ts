@@ -21,6 +21,7 @@ import type { DesiredObject, Release } from "../inventory/desired.ts";
 import { appliedDigest } from "../inventory/digest.ts";
 import { isSameRun, revisionOf } from "../jobs.ts";
 import type { LiveState } from "../inventory/live-state.ts";
+import { isLeaving } from "../inventory/siblings.ts";
 import { RefusedError, sendObject } from "../api/send.ts";
 import type { Session } from "../api/session.ts";
 import type { Step } from "./step.ts";
@@ -66,7 +67,7 @@ export async function planJob(session: Session, step: Step, facts: JobFacts): Pr
   const canSkip = !getsNewDatabase(wanted, facts);
   const run = (): Step => (facts.skipJobs === true && canSkip ? skip() : again);
   if (canSkip && isRolledBackTo(wanted, facts)) return skip();
-  if (live === undefined || (await isChanged(session, wanted, live, facts.manager)))
+  if (live === undefined || (await isOtherRun(session, { ...step, live }, facts.manager)))
     return isRemembered(wanted, facts) ? done : run();
   if (hasFailed(live)) return run();
   if (live.metadata.deletionTimestamp !== undefined)
@@ -141,12 +142,13 @@ export function expires(object: KubeObject): boolean {
 }
 
 /** Only the API server can tell whether a Job without a revision has changed, because it fills in defaults. */
-async function isChanged(
+async function isOtherRun(
   session: Session,
-  wanted: DesiredObject,
-  live: KubeObject,
+  { wanted, live, comesFrom }: Step & { readonly live: KubeObject },
   manager: string,
 ): Promise<boolean> {
+  // A release in between has dropped this Job, and has left it only in case it had moved.
+  if (comesFrom === undefined && isLeaving(live)) return true;
   const revision = declaredRevision(wanted.object);
   if (revision !== undefined) return !hasRevision(live, revision);
   if (appliedDigest(live) === wanted.digest) return false;

@@ -62,8 +62,13 @@ export function hasRevision(earlier: KubeObject, revision: string): boolean {
   return (declaredRevision(earlier) ?? revision) === revision;
 }
 
+/** Whether an object is another version of one of keelson's Jobs. */
+export function isVersionOf(other: KubeObject, job: KubeObject): boolean {
+  if (declaredRevision(job) === undefined) return false;
+  return keyOf(other) !== keyOf(job) && taskOf(keyOf(other)) === taskOf(keyOf(job));
+}
+
 /** Whether a live Job is an unfinished earlier version of one of keelson's Jobs, which must not run beside it. */
 export function isSupersededBy(live: KubeObject, job: KubeObject): boolean {
-  const isOther = keyOf(live) !== keyOf(job) && taskOf(keyOf(live)) === taskOf(keyOf(job));
-  return isOther && declaredRevision(job) !== undefined && resultOf(live) === undefined;
+  return isVersionOf(live, job) && resultOf(live) === undefined;
 }
