@@ -43,10 +43,9 @@ export async function runRollback(args: RollbackArguments, signal: AbortSignal):
   const restoration = {
     app,
     ...turnsOf(restores),
-    deletesNothing: await deletesNothing(fleet, restores, signal),
+    isPartial: await deletesNothing(fleet, restores, signal),
   };
-  const rollback = { fleet, restores, signal, messages: new SetMessages(), ...restoration };
-  await preview(rollback);
+  const rollback = await preview({ fleet, restores, signal, messages: new SetMessages(), ...restoration });
   if (args.preview) return obstacles.length === 0 ? 0 : 2;
   if (!args.yes && (await confirm({ message: "Roll back?", initialValue: false, signal })) !== true)
     return 130;
@@ -105,10 +104,20 @@ function turnsOf(restores: readonly Restore[]): Pick<Restoration, "turns" | "num
   };
 }
 
-/** Prints the changes. The update runs the current program, which must still declare each set, or Pulumi would delete that. */
-async function preview(rollback: Rollback): Promise<void> {
+/**
+ * Prints the changes, and returns the rollback that makes them. The update runs the current program, which must still
+ * declare each set, or Pulumi would delete that.
+ */
+async function preview(rollback: Rollback): Promise<Rollback> {
   const { fleet, app, restores, messages, signal } = rollback;
   const { steps, failure } = await fleet.restore(rollback, "preview", messages.add);
+  // A set that moves to another namespace is deleted with all its objects.
+  if (failure !== undefined && !rollback.isPartial && !signal.aborted && !restores.some(isMoving)) {
+    printToStderr(
+      `Warning: the preview with all apps has failed, so the rollback renders only ${app}, and leaves the objects that the release lacks. Run \`pulumi preview\` to see the error`,
+    );
+    return preview({ ...rollback, isPartial: true, messages: new SetMessages() });
+  }
   for (const text of messages.take()) print(text);
   if (failure !== undefined)
     throw new KeelsonError("KEELSON_COMMAND_FAILED", failure.message, {
@@ -118,10 +127,9 @@ async function preview(rollback: Rollback): Promise<void> {
     steps
       .filter(({ kind, urn }) => kind === "set" && parseUrn(urn).name === `${cluster}/${app}`)
       .map(({ op }) => op);
-  const undeclared = restores.filter(({ cluster, set, release }) => {
-    const isMoving = release.namespace !== set.inputs.inventory.namespace;
-    return !opsOf(cluster).includes(isMoving ? "replace" : "update");
-  });
+  const undeclared = restores.filter(
+    (each) => !opsOf(each.cluster).includes(isMoving(each) ? "replace" : "update"),
+  );
   if (undeclared.length > 0)
     throw new KeelsonError(
       "KEELSON_REMOVAL_REFUSED",
@@ -141,6 +149,11 @@ async function preview(rollback: Rollback): Promise<void> {
   });
   for (const secret of new Set(secrets.flat())) print(`Warning: this restores an older value of ${secret}`);
   print("The rollback deletes no data and runs no migration. It does not undo those that have run");
+  return rollback;
+}
+
+function isMoving({ set, release }: Restore): boolean {
+  return release.namespace !== set.inputs.inventory.namespace;
 }
 
 async function restore(rollback: Rollback): Promise<void> {

@@ -73,7 +73,7 @@ export async function planUninstalls(session: Session, input: UninstallInput): P
   const due: Uninstall[] = [];
   const skipped: UninstallPlan["skipped"][number][] = [];
   const problems: Problem[] = [];
-  for (const { object: secret } of input.leftovers) {
+  for (const { object: secret, mayMove } of input.leftovers) {
     // A release that stays has only lost its delete hooks.
     if (
       !holdsRecord(secret) ||
@@ -81,6 +81,8 @@ export async function planUninstalls(session: Session, input: UninstallInput): P
     )
       continue;
     const unwanted = whyUnwanted(secret, input);
+    // The chart stays, and so do its hooks.
+    if (mayMove === true && unwanted === undefined) continue;
     const record = unwanted === undefined ? await trustedRecord(session, secret, input) : recordIn(secret);
     if (record === undefined) {
       const warning = `the delete hooks of Helm release "${helmReleaseOf(secret)}" do not run, because the app's last known releases do not have them. If you never deployed that chart, find out who wrote this Secret`;

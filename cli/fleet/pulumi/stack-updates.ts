@@ -47,8 +47,8 @@ export interface Restoration {
   readonly turns: Readonly<Record<string, Deployed>>;
   /** Their numbers in the app's history. */
   readonly numbers: Readonly<Record<string, number>>;
-  /** Whether they delete nothing, so that the other apps need not be rendered to learn what has moved there. */
-  readonly deletesNothing: boolean;
+  /** Whether the other apps are not rendered. An object that the releases lack then stays, because it may have moved there. */
+  readonly isPartial: boolean;
 }
 
 /** How a step has ended. */
@@ -159,7 +159,7 @@ export class StackUpdates {
 
   /** Previews or applies the turns of `keelson rollback`, and touches no other resource. */
   restore(
-    { app, turns, numbers, deletesNothing }: Restoration,
+    { app, turns, numbers, isPartial }: Restoration,
     command: "preview" | "up",
     onMessage: SetMessageListener,
   ): Promise<EngineRun> {
@@ -168,7 +168,7 @@ export class StackUpdates {
     const args = command === "preview" ? [command] : [...up, ...this.#onError(app, turns)];
     this.#isCurrent &&= command === "preview";
     return withRunFolder(async (_, send) => {
-      const only = deletesNothing ? partialRun(this.#resources, [app]) : undefined;
+      const only = isPartial ? partialRun(this.#resources, [app]) : undefined;
       const request = await send({
         ...this.shared,
         turns: { [app]: turns },
