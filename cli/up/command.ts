@@ -79,14 +79,17 @@ function requireConfirmable({ yes, json }: UpArguments): void {
   );
 }
 
-/** Hides the end of an attempt that is repeated, and says what the last one has left out. */
-function within({ isRepeated, leftOut }: LimitedRun, emit: (event: UpEvent) => void): typeof emit {
+/** Hides the end of an attempt that is repeated, and says what the last one has left out, unless it has failed before any change. */
+function within({ isRepeated, describeScope }: LimitedRun, emit: (event: UpEvent) => void): typeof emit {
+  let hasBegun = false;
   return (event) => {
+    hasBegun ||= event.type === "resource";
     const isInterrupted = event.type === "ends" && event.exitCode === 130;
     const isOutcome =
       event.type === "message" ? event.severity === "error" : ["summary", "ends"].includes(event.type);
     if (isOutcome && !isInterrupted && isRepeated()) return;
-    if (event.type === "ends") emit({ type: "message", severity: "info", text: leftOut });
+    if (event.type === "ends" && (hasBegun || event.exitCode === 0))
+      emit({ type: "message", severity: "info", text: describeScope() });
     emit(event);
   };
 }

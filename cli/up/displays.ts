@@ -91,7 +91,7 @@ function eventText(event: UpEvent): string {
     case "ends":
       return event.exitCode === 0
         ? "Done"
-        : "The update did not finish. Fix any error above, then run the same command again";
+        : "The update did not finish. Fix any error above as it advises, then run the update again";
     default:
       return `${subjectOf(event)}: ${event.text}`;
   }

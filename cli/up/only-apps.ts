@@ -1,5 +1,5 @@
 // `keelson up --only`: limits the commands of Pulumi to some apps, and to the resources from which their values come.
-import { existsSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { KeelsonError } from "../../internal/errors.ts";
@@ -8,7 +8,9 @@ import { type ExportedResource, parseExport } from "../../stacks/pulumi-internal
 import { parseUrn } from "../../stacks/pulumi-internals/urn.ts";
 import {
   canBeSource,
+  type DeclaredWorkloads,
   type MissingSources,
+  type PartialRun,
   partialRun,
   resourcesOfApps,
   targetsOfApp,
@@ -22,8 +24,8 @@ export interface LimitedRun {
   readonly variables: Variables;
   /** Whether it has found further sources, so that it fails and is repeated. */
   readonly isRepeated: () => boolean;
-  /** What only a whole run would update. */
-  readonly leftOut: string;
+  /** Once Pulumi has ended: what the run may have changed, and what only a whole run would. */
+  readonly describeScope: () => string;
 }
 
 /** The apps of `--only`. */
@@ -56,9 +58,9 @@ export class OnlyApps {
     const sources = sourcesOf(state, this.#apps, this.#found);
     rejectWildcards(state, sources);
     const { exitCode, found } = await withRunFolder(async (folder, send) => {
-      const file = join(folder, "sources");
+      const [file, declaredFile] = [join(folder, "sources"), join(folder, "declared")];
       const dependents = dependentsOf(state, this.#apps, sources);
-      const limits = { targets: sources, dependents, workloads: workloadsIn(state), file };
+      const limits = { targets: sources, dependents, workloads: workloadsIn(state), file, declaredFile };
       const only = { ...partialRun(state, this.#apps), sources: limits };
       const code = await attempt({
         targets: [...this.#apps.flatMap(targetsOfApp), ...sources.map(asPattern)].map(
@@ -66,7 +68,7 @@ export class OnlyApps {
         ),
         variables: await send({ turns: {}, only }),
         isRepeated: () => existsSync(file),
-        leftOut: describeLeftOut(state, this.#apps, sources),
+        describeScope: () => describeScope(only, sources, declaredFile),
       });
       const lines = existsSync(file) ? (await readFile(file, "utf8")).trim().split("\n") : [];
       return { exitCode: code, found: lines.map((line) => JSON.parse(line) as MissingSources) };
@@ -167,17 +169,37 @@ function workloadsIn(state: readonly ExportedResource[]): readonly string[] {
   return state.filter(({ type }) => type === "keelson:index:Workload").map(({ urn }) => urn);
 }
 
-function describeLeftOut(
-  state: readonly ExportedResource[],
-  apps: readonly string[],
+/** A program that has failed does not tell which apps it declares. */
+function describeScope(
+  { apps, deployed }: PartialRun,
   sources: readonly string[],
+  declaredFile: string,
 ): string {
-  const others = workloadsIn(state)
-    .map((urn) => parseUrn(urn).name)
-    .filter((name) => !apps.includes(name))
-    .toSorted();
   const updated = [...apps, ...sources.map((urn) => parseUrn(urn).name).toSorted()];
-  const otherApps =
-    others.length === 0 ? "" : `, and ${others.length === 1 ? "the app" : "the apps"} ${listed(others)}`;
-  return `Only ${listed([...new Set(updated)])} may have changed. A run without --only updates the clusters, the stack's other resources${otherApps}`;
+  const scope = `Only ${listed([...new Set(updated)])} may have changed`;
+  if (!existsSync(declaredFile)) return scope;
+  const declared = JSON.parse(readFileSync(declaredFile, "utf8")) as DeclaredWorkloads;
+  const others = Object.groupBy(declared, (names) =>
+    names.flat().some((name) => deployed.includes(name)) ? "deployed" : "new",
+  );
+  const named = (before: string, all: readonly string[] = []): string => {
+    const names = [...new Set(all)].filter((name) => !apps.includes(name)).toSorted();
+    return names.length === 0 ? "" : `${before} the ${names.length === 1 ? "app" : "apps"} ${listed(names)}`;
+  };
+  const known = new Set(declared.flat(2));
+  return [
+    `${scope}. A run without --only updates the clusters, the stack's other resources`,
+    named(
+      ", and",
+      others.deployed?.map(([name]) => name),
+    ),
+    named(
+      ". It creates",
+      others.new?.map(([name]) => name),
+    ),
+    named(
+      ". It deletes",
+      deployed.filter((name) => !known.has(name)),
+    ),
+  ].join("");
 }

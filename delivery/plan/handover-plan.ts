@@ -3,7 +3,7 @@ import { keyOf } from "../../internal/kube/model/object-id.ts";
 import type { KubeObject } from "../../internal/kube/model/object.ts";
 import { formerSetManagers } from "../field-ownership/former-sets.ts";
 import { inventoryOfManager, partOfLabel, setId } from "../inventory/apply-set.ts";
-import { isLeaving, type Sibling } from "../inventory/siblings.ts";
+import { type DeclaredBeside, isLeaving, type Sibling } from "../inventory/siblings.ts";
 
 export interface SiblingFacts {
   /** From `declaredBy`. */
@@ -22,7 +22,7 @@ export function giverOf(live: KubeObject, { declared, holders }: SiblingFacts): 
 export function whyNotGiven(
   live: KubeObject,
   set: string,
-  { declared, holders }: SiblingFacts,
+  { declared, holders, rules }: SiblingFacts & { readonly rules: DeclaredBeside },
 ): { readonly message: string; readonly fix: string } {
   const key = keyOf(live);
   const [rival, holder] = [declared.get(key), holders.get(set)];
@@ -33,9 +33,10 @@ export function whyNotGiven(
     return { message: `workload "${rival.name}" declares it too`, fix };
   }
   if (holder !== undefined) {
+    const orWhole = rules.isPartial === true ? ", or run `keelson up` without --only" : "";
     return {
       message: `the running release of workload "${holder.name}" still has it`,
-      fix: `Roll out "${holder.name}" first, which leaves the object running`,
+      fix: `Roll out "${holder.name}" first, which leaves the object running${orWhole}`,
     };
   }
   const inventory = formerSetManagers(live, "")

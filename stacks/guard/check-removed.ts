@@ -1,3 +1,4 @@
+import { writeFile } from "node:fs/promises";
 import { findLossesOf } from "../../delivery/deletion/data-loss.ts";
 import { lossProblems } from "../../delivery/deletion/describe-losses.ts";
 import { KeelsonError, type Problem } from "../../internal/errors.ts";
@@ -10,6 +11,7 @@ import { afterProgram } from "../pulumi-internals/after-program.ts";
 import { promiseOf } from "../pulumi-internals/promise-of.ts";
 import { isRegistered } from "../pulumi-internals/stack-state.ts";
 import { parseUrn } from "../pulumi-internals/urn.ts";
+import type { DeclaredWorkloads } from "../state/partial-run.ts";
 import { storedAccess, warnIfUnreachable, withClusterSession } from "./access.ts";
 import { needsWholeRun, renameUnchecked, throwIfProblems } from "./problems.ts";
 import { type DeclaredApp, ProgramRun } from "./program-run.ts";
@@ -48,13 +50,15 @@ export async function checkRemovedApps(): Promise<void> {
 
 /** Only the sets of the run's own apps are targets, so it can delete no other. */
 async function checkPartialRun(run: ProgramRun, apps: readonly string[]): Promise<void> {
+  const file = run.only?.sources?.declaredFile;
+  if (file !== undefined)
+    await writeFile(file, JSON.stringify([...run.workloads] satisfies DeclaredWorkloads));
   const stored = await run.stored;
   const removed = stored.filter((app) => run.updatesAlone(app.workload) && !run.continued.has(app));
   const problems = removed.map((app) => needsWholeRun(app, "the program no longer declares the app there"));
   throwIfProblems(`update only ${listed(apps)}`, problems);
   await requireDependents(apps, run.only?.sources?.dependents ?? []);
-  const declared = [...run.declared, ...run.unreleased.values()].map(({ workload }) => workload);
-  const known = new Set([...declared, ...stored.map(({ workload }) => workload)]);
+  const known = new Set([...run.workloads.keys(), ...stored.map(({ workload }) => workload)]);
   const unknown = apps.find((app) => !known.has(app));
   if (unknown === undefined) return;
   throw new KeelsonError(

@@ -81,6 +81,8 @@ export class ProgramRun {
   readonly newCredentials = new Map<StoredApp, Promise<RecordedAccess | undefined>>();
   /** The names of the program's Workloads, each with those in its `aliases`. */
   readonly workloads = new Map<string, readonly string[]>();
+  /** The Workloads that a partial run does not render, and of which the state has nothing. */
+  readonly undeployed = new Set<pulumi.Resource>();
   /** The error that has kept the program from declaring an app. The guards lack its objects, so they refuse all apps. */
   failure: Error | undefined;
   readonly #program = watchProgram();

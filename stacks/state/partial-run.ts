@@ -1,4 +1,5 @@
 // A run that renders only some apps. The command selects their resources with `--target`, so Pulumi leaves the others alone.
+import { valueAt } from "../../internal/kube/model/fields.ts";
 import type { ExportedResource } from "../pulumi-internals/stack-export.ts";
 import { parseUrn } from "../pulumi-internals/urn.ts";
 
@@ -8,6 +9,8 @@ export interface PartialRun {
   readonly apps: readonly string[];
   /** The stored Workloads that need not be rendered. */
   readonly others: readonly KeptWorkload[];
+  /** The names of the Workloads that a run has deployed. Another one is rendered only if it is among `apps`. */
+  readonly deployed: readonly string[];
   /** @default - only the apps' sets are targets, and the command knows that none is deleted */
   readonly sources?: {
     /** The URNs of the targets besides the apps' own resources. */
@@ -18,6 +21,8 @@ export interface PartialRun {
     readonly workloads: readonly string[];
     /** The file to which the program adds a line of JSON, `MissingSources`, before it fails for lack of others. */
     readonly file: string;
+    /** The file to which a program that has finished writes its `DeclaredWorkloads`. */
+    readonly declaredFile: string;
   };
 }
 
@@ -42,7 +47,11 @@ export interface MissingSources {
   readonly parents: readonly string[];
 }
 
+/** The name of each Workload, with the names in its `aliases`. */
+export type DeclaredWorkloads = readonly (readonly [string, readonly string[]])[];
+
 const workloadType = "keelson:index:Workload";
+const secretsType = "keelson:index:GeneratedSecrets";
 const setType = "keelson:index:AppliedSet";
 
 /** Plans a run for these apps. Workloads of the "objects" engine are always rendered. */
@@ -64,7 +73,13 @@ export function partialRun(resources: readonly ExportedResource[], apps: readonl
     });
     return [{ urn, children }];
   });
-  return { apps, others };
+  // A refused app has already registered its Workload and its charts' generated values, but has no outputs.
+  const parents = new Set(live.filter(({ type }) => type !== secretsType).map(({ parent }) => parent));
+  const deployed = live.filter(
+    ({ urn, type, outputs }) =>
+      type === workloadType && (parents.has(urn) || valueAt(outputs, "addresses") !== undefined),
+  );
+  return { apps, others, deployed: deployed.map(({ urn }) => parseUrn(urn).name) };
 }
 
 /** The patterns for `--target` that select a Workload with its resources, also those that the state lacks. */

@@ -32,8 +32,14 @@ describe("A program under keelson up --only", () => {
   let engine: MockedEngine;
 
   function limitTo(apps: readonly string[], workloads: readonly string[] = []): void {
-    const sources = { targets: [image], dependents: [], workloads, file: join(tree({}), "sources") };
-    const request = { turns: {}, only: { apps, others: [], sources } };
+    const sources = {
+      targets: [image],
+      dependents: [],
+      workloads,
+      file: join(tree({}), "sources"),
+      declaredFile: "",
+    };
+    const request = { turns: {}, only: { apps, others: [], deployed: [], sources } };
     process.env[runVariable] = tree({ [requestFile]: JSON.stringify(request) });
   }
 

@@ -2,6 +2,7 @@
 // registered: Pulumi would otherwise refuse to leave those that depend on a target, and forget what depends on them.
 import * as pulumi from "@pulumi/pulumi";
 import { KeelsonError } from "../../../internal/errors.ts";
+import { ProgramRun } from "../../guard/program-run.ts";
 import { promiseOf } from "../../pulumi-internals/promise-of.ts";
 import { descendantsOf, isBelow, typeAndNameOf } from "../../pulumi-internals/resource-tree.ts";
 import { parseUrn } from "../../pulumi-internals/urn.ts";
@@ -26,11 +27,17 @@ export function skipWorkload(
   names: readonly [string, ...string[]],
   { clusterSet, namespace }: Pick<WorkloadArgs, "clusterSet" | "namespace">,
 ): SkippedWorkload | undefined {
-  const { apps = [], others = [] } = fleetRequest().only ?? {};
-  const namesakes = others.filter(({ urn }) => names.includes(parseUrn(urn).name));
+  const { only } = fleetRequest();
   const [name] = names;
   // A ClusterSet declares resources for what its apps export.
-  if (namesakes.length === 0 || apps.includes(name) || clusterSet !== undefined) return undefined;
+  if (only === undefined || only.apps.includes(name) || clusterSet !== undefined) return undefined;
+  if (!names.some((each) => only.deployed.includes(each))) {
+    ProgramRun.current().undeployed.add(workload);
+    const addresses = workload.urn.apply(() => pulumi.unknown);
+    return { declared: Promise.resolve(), namespace: namespace?.name ?? name, addresses };
+  }
+  const namesakes = only.others.filter(({ urn }) => names.includes(parseUrn(urn).name));
+  if (namesakes.length === 0) return undefined;
   const declared = declareChildren(workload, namesakes, declaredSoFar(namesakes));
   const addresses = Promise.all([declared, promiseOf(workload.urn), stateBeforeRun()]).then(
     ([children, urn, state]) => {

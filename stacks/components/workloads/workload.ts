@@ -29,6 +29,7 @@ import { declaredResources } from "./declared-resources.ts";
 import type { Deployer, Engine, RenderedApp } from "./engine.ts";
 import { chartEngine } from "./helm/chart-engine.ts";
 import { declareProvisionally, finishCharts, type WaitingApp } from "./helm/waiting-app.ts";
+import { checkingDependencies } from "./missing-dependencies.ts";
 import { type PlacedCluster, placeOn } from "./placed-clusters.ts";
 import { type ServiceExport, serviceExportsIn } from "./service-exports.ts";
 import { requireUpdatableAlone, skipWorkload } from "./skip-workload.ts";
@@ -74,7 +75,7 @@ export class Workload extends pulumi.ComponentResource {
     const formerNames = aliasNames(options);
     const { engine = defaultEngine((stored) => [name, ...formerNames].includes(stored)) } = args;
     requireUpdatableAlone([name, ...formerNames], options?.parent, engine);
-    super("keelson:index:Workload", name, {}, options);
+    super("keelson:index:Workload", name, {}, checkingDependencies(name, options));
     this.#name = name;
     this.#args = args;
     const wait = waitOf(name, args);

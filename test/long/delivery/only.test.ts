@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { text } from "../../../internal/kube/model/fields.ts";
+import { itemsAt, text, valueAt } from "../../../internal/kube/model/fields.ts";
 import { dataTemplate, useHelm, writeChart } from "../../support/charts/charts.ts";
 import { EngineProject } from "../../support/engine/project.ts";
 import { type Intervention, runCommand } from "../../support/harness/command.ts";
@@ -24,6 +24,15 @@ const initial = {
   hasShop: true,
   hasBlog: true,
   namespace: "shop",
+  blogName: "blog",
+  /** The Workload whose function throws. */
+  broken: "",
+  /** Whether the program has "cache", and "cart", which uses its address. */
+  hasCart: false,
+  /** Whether "shop" depends on a resource that gives it no value. */
+  hasGrant: false,
+  /** A service and a Job of "shop". The cluster has no nodes, so the app does not wait for them. */
+  api: undefined as { job: string; scale: object } | undefined,
 };
 type Declared = typeof initial;
 
@@ -32,7 +41,7 @@ const program = (folder: string, chart: string): string => `
   import * as k8s from "@pulumi/kubernetes";
   import * as pulumi from "@pulumi/pulumi";
   import { ApiObject } from "cdk8s";
-  import { HelmChart } from "keelson/constructs";
+  import { HelmChart, Job, WebService } from "keelson/constructs";
   import { ExistingCluster, late, Workload } from "keelson/stacks";
 
   const declared = JSON.parse(readFileSync("${folder}/declared.json", "utf8"));
@@ -45,6 +54,7 @@ const program = (folder: string, chart: string): string => `
   const workload = (name, define, options, args) =>
     new Workload(name, { clusters: [edge], ...args, app: (chart) => {
       appendFileSync("${folder}/rendered", name + "\\n");
+      if (declared.broken === name) throw new Error(name + " is broken");
       if (declared.shared === name) notes(chart, "shared", { value: "shared" }, "default");
       new ApiObject(chart, "web", { apiVersion: "v1", kind: "Service", metadata: { name: "web" }, spec: { ports: [{ port: 80 }] } });
       define(chart);
@@ -54,17 +64,25 @@ const program = (folder: string, chart: string): string => `
   const image = outside("image", pulumi.interpolate\`\${outside("registry", declared.registry)}/\${declared.image}\`);
   const sidecar = declared.hasSidecar && outside("sidecar", "1", { parent: new pulumi.ComponentResource("test:index:Build", "build") });
   const db = workload("db", (chart) => new HelmChart(chart, "db", { chart: "${chart}" }));
-  const shop = declared.hasShop && workload("shop", (chart) => notes(chart, "notes", {
-    value: declared.shop,
-    image: late(image),
-    db: late(db.addresses.edge.web.clusterIp),
-    ...(sidecar && { sidecar: late(sidecar) }),
-  }), {}, { namespace: { name: declared.namespace } });
-  const blog = declared.hasBlog && workload("blog", (chart) => {
+  const shop = declared.hasShop && workload("shop", (chart) => {
+    notes(chart, "notes", {
+      value: declared.shop,
+      image: late(image),
+      db: late(db.addresses.edge.web.clusterIp),
+      ...(sidecar && { sidecar: late(sidecar) }),
+    });
+    if (!declared.api) return;
+    new WebService(chart, "api", { image: "example.test/api:1", port: 8080, health: { ready: "/" }, access: { from: [] }, ...declared.api.scale });
+    new Job(chart, "seed", { image: "example.test/seed:" + declared.api.job });
+  }, { dependsOn: declared.hasGrant ? [new pulumi.ComponentResource("test:index:Grant", "grant")] : [] }, { namespace: { name: declared.namespace }, ...(declared.api && { wait: false }) });
+  const blog = declared.hasBlog && workload(declared.blogName, (chart) => {
     notes(chart, "notes", { value: declared.blog, ...(shop && { shop: late(shop.addresses.edge.web.clusterIp) }) });
     new HelmChart(chart, "db", { chart: "${chart}" });
   });
   if (blog) outside("dns", blog.addresses.edge.web.clusterIp);
+  const cache = declared.hasCart && workload("cache", () => {});
+  if (cache) workload("cart", (chart) =>
+    notes(chart, "notes", { value: late(cache.addresses.apply((all) => all.edge?.web?.clusterIp ?? "none")) }));
   export const address = db.addresses.edge.web.clusterIp;`;
 
 describeLong("keelson up --only", () => {
@@ -181,6 +199,17 @@ describeLong("keelson up --only", () => {
 
   const refusals: Record<string, [string, Partial<Declared>, RegExp]> = {
     "an unknown app": ["shpo", {}, /no such Workload; did you mean "shop"/u],
+    "a rename without an alias": [
+      "news",
+      { blogName: "news" },
+      /edge\/blog: .*as after a rename.*without --only/su,
+    ],
+    "the values of an app that is not deployed": [
+      "cart",
+      { hasCart: true },
+      /needs "cache".*Add `--only cache`/su,
+    ],
+    "a dependency that is not deployed": ["shop", { hasGrant: true }, /needs "grant".*without --only/su],
     "a pattern": ["*", {}, /that is no name of an app/u],
     "the removal of the app": [
       "blog",
@@ -201,6 +230,7 @@ describeLong("keelson up --only", () => {
 
       declared = before;
       assert.match(output, message);
+      assert.doesNotMatch(output, /may have changed|--target|leak/u);
       assert.deepEqual([await noteOf("shop"), await noteOf("blog")], ["2", "2"]);
     });
 
@@ -208,11 +238,12 @@ describeLong("keelson up --only", () => {
     const before = declared;
 
     const { output } = await keelson("up --only shop", { hasBlog: false, shop: "3" }, 1);
-    await keelson("up --only blog", { hasBlog: true, hasShop: false, blog: "3" });
+    const kept = await keelson("up --only blog", { hasBlog: true, hasShop: false, blog: "3" });
 
     declared = before;
     assert.match(output, /no longer declares .*"dns".*without --only/su);
     assert.doesNotMatch(output, /--target/u);
+    assert.match(kept.output, /and the app db\. It deletes the app shop/u);
     assert.deepEqual([await noteOf("shop"), await noteOf("blog")], ["3", "3"]);
   });
 
@@ -225,6 +256,17 @@ describeLong("keelson up --only", () => {
 
     assert.equal(whole.rendered, "db shop blog db shop blog");
     assert.equal(await find("default/configmaps/shared"), undefined);
+  });
+
+  it("leaves such an object in a rollback while another app fails", async () => {
+    await keelson("up --only shop", { shop: "4b", broken: "blog" });
+
+    const { output } = await keelson("rollback shop");
+
+    declare({ broken: "" });
+    assert.match(output, /ConfigMap default\/shared.* stays until a run without --only/u);
+    assert.equal(await noteOf("shop"), "2");
+    assert.notEqual(await find("default/configmaps/shared"), undefined);
   });
 
   it("updates the same app after each change under --watch", async () => {
@@ -250,5 +292,36 @@ describeLong("keelson up --only", () => {
       [await noteOf("shop"), await noteOf("shop", "image"), await noteOf("blog")],
       ["6", "2/6", blog],
     );
+  });
+
+  it("does not render a new app, and names it for the whole run", async () => {
+    const { output, rendered } = await keelson("up --only shop", { hasCart: true, broken: "cache" });
+
+    assert.equal(rendered, "shop");
+    assert.match(output, /and the apps blog, db\. It creates the apps cache, cart/u);
+  });
+
+  it("puts a release into effect that replaces an autoscaler or returns to an earlier Job", async () => {
+    const get = (path: string): Promise<unknown> =>
+      server.client.find(`/apis/${path.replace("*", "namespaces/shop")}`);
+    const jobs = async (): Promise<readonly string[]> =>
+      itemsAt(await get("batch/v1/*/jobs"), "items").map((each) => text(each, "metadata.uid"));
+    await keelson("up --only shop", { api: { job: "1", scale: { autoscale: { min: 3, max: 5 } } } });
+    const first = await jobs();
+
+    await keelson("up --only shop", { api: { job: "2", scale: { replicas: 1 } } });
+    await keelson("up --only shop", { api: { job: "1", scale: { replicas: 1 } } });
+
+    const last = await jobs();
+    assert.equal(await get("autoscaling/v2/*/horizontalpodautoscalers/api"), undefined);
+    assert.equal(valueAt(await get("apps/v1/*/deployments/api"), "spec.replicas"), 1);
+    assert.deepEqual([first.length, last.length], [1, 1]);
+    assert.notDeepEqual(last, first);
+  });
+
+  it("creates an app together with the one whose address it uses", async () => {
+    await keelson("up --only cart --only cache", { broken: "" });
+
+    assert.equal(await noteOf("cart"), text(await find("cache/services/web"), "spec.clusterIP"));
   });
 });

@@ -61,6 +61,15 @@ const obstacles: Readonly<Record<string, (attempt: Attempt) => boolean>> = {
       workloads.some(
         (name) => name.startsWith("shop") && !workloadsOf("shop", program.apps.shop).includes(name),
       )),
+  "--only cannot tell a new Workload from a dropped one that was renamed": ({
+    stack: { program, workloads },
+    command,
+  }) =>
+    command.isOnly === true &&
+    workloadsOf("shop", program.apps.shop).some((name) => !workloads.includes(name)) &&
+    workloads.some(
+      (name) => !declaredApps(program).some((app) => workloadsOf(app, program.apps[app]).includes(name)),
+    ),
   "--only cannot take an object from a Workload that it does not render": ({ stack, command, before }) =>
     command.isOnly === true &&
     command.part !== undefined &&

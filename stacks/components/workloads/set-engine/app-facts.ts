@@ -11,11 +11,12 @@ import { writeSharedFacts } from "./facts-file.ts";
 
 /** What only the program can tell the provider about the surroundings of a set. Undefined if there is nothing. */
 export async function factsAbout(comparison: Comparison): Promise<AppFacts | undefined> {
+  const { only, undeployed } = comparison.run;
   const facts: AppFacts = {
     ownsCluster: createsCluster(comparison.app.cluster),
     ...(await siblingsOf(comparison)),
     ...(comparison.app.isLocked === true && { nextRelease: declarationOf(comparison.app) }),
-    ...((comparison.run.only?.others.length ?? 0) > 0 && { isPartial: true }),
+    ...((only?.others.length ?? 0) + undeployed.size > 0 && { isPartial: true }),
   };
   return Object.values(facts).some(Boolean) ? facts : undefined;
 }

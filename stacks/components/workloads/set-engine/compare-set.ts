@@ -71,11 +71,15 @@ export async function compareSet(declaration: AppDeclaration, wanted: Inventory)
 
 /** Reports the changes with which a set would delete objects, instead of keeping them for a whole run. */
 async function checkAlone(
-  { run, app, own }: Comparison,
+  { run, app, own, beside }: Comparison,
   before: StoredApp | undefined,
 ): Promise<readonly Problem[]> {
   const former = before ?? (await run.storedAs(app.label)).find((each) => run.continued.has(each));
-  if (former === undefined) return [];
+  if (former === undefined) {
+    if ((await run.stored).some(({ workload }) => workload === app.workload)) return [];
+    const change = `the program no longer declares it while "${app.workload}" is new, as after a rename`;
+    return (await run.awaitWorkloads(beside)).map((dropped) => needsWholeRun(dropped, change));
+  }
   if (former !== own || former.label !== app.label)
     return [needsWholeRun(former, "the app's cluster has changed")];
   if ((own.inventory?.namespace ?? app.namespace) !== app.namespace)

@@ -15,6 +15,7 @@ import { parseUrn } from "../../../pulumi-internals/urn.ts";
 import { fleetRequest } from "../../../state/fleet-request.ts";
 import { canBeSource, type MissingSources } from "../../../state/partial-run.ts";
 import type { RenderedApp } from "../engine.ts";
+import { requireExisting } from "../missing-dependencies.ts";
 
 /** Rejects if a partial run would give an app the stale value of a resource. The command then starts again with that one. */
 export async function requireSources(
@@ -27,7 +28,7 @@ export async function requireSources(
   const behind = (await resourcesBehind(values)).filter((each) => !ofCluster.includes(each));
   await Promise.all(behind.filter(hasAliases).map((each) => rejectRenamed(workload, each)));
   const missing = (await urnsOf(behind)).filter((urn) => canBeSource(urn) && !sources.targets.includes(urn));
-  if (missing.length === 0) return;
+  if (missing.length === 0) return requireExisting(workload, [...ofCluster, ...behind]);
   const parents = (await urnsOf(behind.flatMap(parentsOf))).filter(canBeSource);
   appendFileSync(sources.file, `${JSON.stringify({ sources: missing, parents } satisfies MissingSources)}\n`);
   throw new KeelsonError(
