@@ -16,6 +16,8 @@ interface Step {
   readonly type: string;
   /** The provider's URN and ID. */
   readonly provider?: string;
+  /** The inputs that differ. */
+  readonly diffs?: readonly string[] | null;
   readonly old?: State | null;
   readonly new?: State | null;
 }
@@ -89,9 +91,15 @@ function unpreviewedOperations({ previewed, made }: Steps): readonly string[] {
   return made.filter(isChange).flatMap((step) => {
     const shown = previewed.filter(({ urn }) => urn === step.urn).map(({ op }) => op);
     const isShown = shown.includes(step.op) || (step.op === "update" && shown.includes("replace"));
-    if (isShown || followsFromUnknowns(step, previewed)) return [];
+    if (isShown || followsFromUnknowns(step, previewed) || recordsNewAccess(step, previewed)) return [];
     return [`${step.op} ${step.urn} (previewed: ${shown.join(", ") || "nothing"})`];
   });
+}
+
+/** A preview goes on with the stored kubeconfig, in order to check the apps. So it cannot show who records a new one. */
+function recordsNewAccess({ op, diffs }: Step, previewed: readonly Step[]): boolean {
+  const issuesOne = previewed.some((step) => step.type === "keelson:index:ControlPlane" && isChange(step));
+  return issuesOne && op === "update" && isDeepStrictEqual(diffs, ["access"]);
 }
 
 /** Whether a step depends on outputs that the preview could not know. No deletion is excused by that. */
