@@ -113,7 +113,8 @@ describeLong("All platform add-ons, on one control plane host and one worker", (
   describe("with traces and Spark too", () => {
     before(async () => {
       await importImages(lab.machine("cp1"), spark);
-      await lab.up({ platform: { traces: true, spark: true } });
+      // An earlier test has removed two add-ons.
+      await lab.up({ platform: { traces: true, spark: true, rollouts: true, metrics: true } });
     });
 
     describeConfinement(lab, ["kubelet", "kube-system/canal", "keelson-gateway/traefik"]);
