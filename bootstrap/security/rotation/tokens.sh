@@ -31,9 +31,9 @@ copy_to_plugin() {
   umask 077 && cat "$1" >"$PLUGIN_TOKEN.new" && mv -f "$PLUGIN_TOKEN.new" "$PLUGIN_TOKEN"
 }
 
-# scan_volumes UID_PREFIX PATTERN: the search enters only projected volumes, because a dead network volume would
-# block it. There it reads the folder that "..data" links to. Other folders may be outdated, and the link to a token
-# belongs to the pod's user, so that fs.protected_symlinks keeps even root from following it.
+# scan_volumes UID_PREFIX PATTERN: the search enters only projected volumes, because a dead network volume
+# would block it. There it reads the folder that "..data" links to. Other folders may be outdated, and the
+# link to a token belongs to the pod's user, so that fs.protected_symlinks keeps even root from following it.
 # A file that has vanished with its pod is no error.
 scan_volumes() (
   [ -e "$KUBELET_PATH/pods" ] || exit 0
@@ -45,7 +45,8 @@ scan_volumes() (
   # shellcheck disable=SC2016 # The inner shell expands the variables.
   errors=$(find -H "$@" -ignore_readdir_race -type f -exec sh -c '
       search() { grep -aoHZE -m 1 "$0" "$@" || [ $? = 1 ]; }
-      search "$@" 2>/dev/null || for file; do search "$file" || [ ! -e "$file" ] || exit; done' "$pattern" {} + 2>&1 >&3) ||
+      search "$@" 2>/dev/null || for file; do search "$file" || [ ! -e "$file" ] || exit; done
+    ' "$pattern" {} + 2>&1 >&3) ||
     fail "cannot read the projected volumes in $KUBELET_PATH/pods: ${errors##*"$newline"}"
 )
 
