@@ -246,7 +246,7 @@ describe("the certificates of a cluster that nobody attends to", function () {
       doctor.output,
       /w1[^]*certificate renewal is failing: the kubelet's client certificate has expired/,
     );
-    assert.doesNotMatch(doctor.output, /KEELSON_API|Unauthorized|log in/);
+    assert.doesNotMatch(doctor.output, /KEELSON_API|Unauthorized|cannot log in/i);
   });
 
   it("are repaired by one up after all have expired, which also changes a worker", async () => {
