@@ -24,8 +24,9 @@ const fleet = "migration";
 const ports = { objects: 30_080, set: 30_081 };
 const up = ["up", "--yes"];
 
-/** The upgrade notes of 0.4.0 name Canal, kube-proxy and the pods of constructs. Those of a chart must stay. */
-const isReplaced = (pod: string): boolean => /^(kube-system (canal|kube-proxy)|(objects|set) web)-/.test(pod);
+/** The upgrade notes name Canal, CoreDNS, kube-proxy and the pods of constructs. Those of a chart must stay. */
+const isReplaced = (pod: string): boolean =>
+  /^(kube-system (canal|coredns|kube-proxy)|(objects|set) web)-/.test(pod);
 
 /** A new password would change the checksum, and so replace the pod. */
 const database = {
@@ -149,7 +150,7 @@ describeLong(`A stack on bare metal created by keelson 0.3.0`, () => {
     for (const cleanup of cleanups) await cleanup();
   });
 
-  it("replaces only the pods that the upgrade notes name, restarts no service, and keeps its passwords", async () => {
+  it("replaces only the pods that the upgrade notes name, restarts no kubelet, and keeps its passwords", async () => {
     await project.must("prod", ["up", "--yes"], laptop);
     await rm(join(project.folder, "../laptop"), { recursive: true });
 
@@ -166,7 +167,13 @@ describeLong(`A stack on bare metal created by keelson 0.3.0`, () => {
     });
     const kept = ({ pods }: typeof original) => pods.filter((pod) => !isReplaced(pod));
     const objects = original.objects.map((line) => line.replace(/( web Deployment \S+) 1$/, "$1 2"));
-    assert.deepEqual({ ...migrated, pods: kept(migrated) }, { ...original, objects, pods: kept(original) });
+    // containerd restarts for its new version, and its containers keep running.
+    const services = ({ services: all }: typeof original) =>
+      all.map((text) => text.replace(/(?<=Id=containerd\.service\nInvocationID=)\w+/, ""));
+    assert.deepEqual(
+      { ...migrated, pods: kept(migrated), services: services(migrated) },
+      { ...original, objects, pods: kept(original), services: services(original) },
+    );
     await project.must("prod", ["preview", "--expect-no-changes"]);
   });
 
