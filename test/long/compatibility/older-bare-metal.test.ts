@@ -168,11 +168,11 @@ describeLong(`A stack on bare metal created by keelson 0.3.0`, () => {
     const kept = ({ pods }: typeof original) => pods.filter((pod) => !isReplaced(pod));
     const objects = original.objects.map((line) => line.replace(/( web Deployment \S+) 1$/, "$1 2"));
     // containerd restarts for its new version, and its containers keep running.
-    const services = ({ services: all }: typeof original) =>
-      all.map((text) => text.replace(/(?<=Id=containerd\.service\nInvocationID=)\w+/, ""));
+    const unitsOf = ({ units }: typeof original) =>
+      units.map((text) => text.replace(/(?<=Id=containerd\.service\nInvocationID=)\w+/, ""));
     assert.deepEqual(
-      { ...migrated, pods: kept(migrated), services: services(migrated) },
-      { ...original, objects, pods: kept(original), services: services(original) },
+      { ...migrated, pods: kept(migrated), units: unitsOf(migrated) },
+      { ...original, objects, pods: kept(original), units: unitsOf(original) },
     );
     await project.must("prod", ["preview", "--expect-no-changes"]);
   });
