@@ -133,9 +133,7 @@ export class Workload extends pulumi.ComponentResource {
     const mayPostpone = this.#shared.engine.name === "set" && clusterSet === undefined;
     const postpone = mayPostpone ? (complete: () => void) => void postponed.push(complete) : undefined;
     const placed = placeOn(this.#name, clusters, lock, runsOn);
-    const resourceCount = declaredResources();
     const built = placed.map((each) => this.#build(each, { postpone }));
-    const isRepeatable = declaredResources() === resourceCount;
     if (built[0] !== undefined) this.#deployer.declareProbes?.(built[0].namespace);
     if (postponed.length === 0)
       return looksUp(built) ? { built, deployed: this.#deployLater(built) } : { built };
@@ -144,7 +142,7 @@ export class Workload extends pulumi.ComponentResource {
         for (const complete of postponed) complete();
         return built;
       } catch (error) {
-        if (!isRepeatable) throw error;
+        if (!built.every(({ isRepeatable }) => isRepeatable)) throw error;
         // The app function may catch a chart's error, so it runs again with constructors that wait.
         return placed.map((each) => this.#build(each, {}));
       }
@@ -228,7 +226,7 @@ export class Workload extends pulumi.ComponentResource {
     const version = Members.current().versions.get(name);
     const renderIfHeld = version && (async () => this.#renderIfHeld(placed, await version, isRepeatable));
     const own = { workload: this.#name, allowRemoval, isWanted, charts, renderIfHeld, complete };
-    return { ...this.#shared, ...target, ...built, ...own };
+    return { ...this.#shared, ...target, ...built, ...own, isRepeatable };
   }
 
   /** The first rendering cannot wait for the version: the health gates that decide it need the app on earlier clusters. */
@@ -296,7 +294,12 @@ interface WorkloadOutputs extends Pick<Workload, "addresses"> {
   readonly outputs: Promise<pulumi.Inputs>;
 }
 
-type PlacedApp = WaitingApp & BuiltApp & Pick<CheckedApp, "isWanted" | "renderIfHeld">;
+type PlacedApp = WaitingApp &
+  BuiltApp &
+  Pick<CheckedApp, "isWanted" | "renderIfHeld"> & {
+    /** Whether its app function has declared no Pulumi resource, and so can be called again. */
+    readonly isRepeatable: boolean;
+  };
 
 interface CheckedApp extends RenderedApp {
   readonly isWanted: boolean;
