@@ -1,4 +1,4 @@
-// Whether a host works as a node, judged from its facts and its Node. No setting of the program changes the answer.
+// Whether a host is a healthy node, based on its facts and its Node. No setting of the program changes the answer.
 import { dataFoldersOf } from "../../core/host/data-folders.ts";
 import type { NodeFacts } from "../../core/host/node-facts.ts";
 import { missingDisks } from "../../phases/os/missing-disks.ts";
