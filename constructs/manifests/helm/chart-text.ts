@@ -1,5 +1,5 @@
 import { createHash } from "node:crypto";
-import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync, type Stats, statSync } from "node:fs";
 import { basename, dirname, isAbsolute, join, relative } from "node:path";
 import { gunzipSync } from "node:zlib";
 import type { ChartSource } from "./chart-source.ts";
@@ -54,21 +54,33 @@ export function contentDigest({ id }: ChartSource): string | undefined {
   return hash.digest("hex");
 }
 
+/**
+ * Differs once a file of a chart has changed, and is much cheaper than the digest. Undefined for a chart that has changed
+ * since this process began, because file times are too coarse to show a second change right after the first.
+ */
+export function fileTimes({ id }: ChartSource): string | undefined {
+  if (!isAbsolute(id)) return id;
+  try {
+    const all = [...entriesAt(id, !ignoresGit(id))].map(({ stats }) => stats);
+    return all.some(isNew) ? undefined : all.map(({ ino, ctimeMs }) => `${ino} ${ctimeMs}`).join();
+  } catch {
+    // Helm may ignore the file that cannot be read.
+    return undefined;
+  }
+}
+
 /** Whether a local chart has changed since this process began. A program that writes a chart may soon reuse its folder. */
 export function isNewlyWritten({ id }: ChartSource): boolean {
-  const isNew = (path: string): boolean => {
-    const stats = statSync(path);
-    if (stats.ctimeMs >= performance.timeOrigin) return true;
-    return (
-      stats.isDirectory() && readdirSync(path).some((name) => name !== ".git" && isNew(join(path, name)))
-    );
-  };
   try {
-    return isAbsolute(id) && isNew(id);
+    return isAbsolute(id) && [...entriesAt(id)].some(({ stats }) => isNew(stats));
   } catch {
     // Helm may ignore the file that cannot be read.
     return true;
   }
+}
+
+function isNew({ ctimeMs }: Stats): boolean {
+  return ctimeMs >= performance.timeOrigin;
 }
 
 /** False if the action has ended, or if the text ends in a comment or a raw string, as in a dashboard. */
@@ -117,17 +129,20 @@ interface ChartFile {
   readonly content: Buffer | undefined;
 }
 
-function* filesAt(path: string, withGit = false): Generator<ChartFile> {
-  const stats = statSync(path);
-  if (stats.isDirectory()) {
-    for (const name of readdirSync(path).sort())
-      if (withGit || name !== ".git") yield* filesAt(join(path, name), withGit);
-  } else {
-    yield {
-      path,
-      content: stats.isFile() && stats.size <= maxUnpackedBytes ? readFileSync(path) : undefined,
-    };
+function* filesAt(top: string, withGit = false): Generator<ChartFile> {
+  for (const { path, stats } of entriesAt(top, withGit)) {
+    if (stats.isDirectory()) continue;
+    const isReadable = stats.isFile() && stats.size <= maxUnpackedBytes;
+    yield { path, content: isReadable ? readFileSync(path) : undefined };
   }
+}
+
+/** A file, or a folder with everything in it. */
+function* entriesAt(path: string, withGit = false): Generator<{ path: string; stats: Stats }> {
+  const stats = statSync(path);
+  yield { path, stats };
+  for (const name of stats.isDirectory() ? readdirSync(path).sort() : [])
+    if (withGit || name !== ".git") yield* entriesAt(join(path, name), withGit);
 }
 
 /** Those that format a date take the current one for an argument that is no time. `now.Unix` is a call too. */

@@ -2,7 +2,7 @@
 import { randomUUID } from "node:crypto";
 import { KeelsonError } from "../../../internal/errors.ts";
 import type { ChartSource } from "./chart-source.ts";
-import { contentDigest, mayReadClock, readsClock } from "./chart-text.ts";
+import { contentDigest, fileTimes, mayReadClock, readsClock } from "./chart-text.ts";
 import type { ApiAnswer, RenderCache } from "./engine.ts";
 import type { Helm, HelmResult } from "./run-helm.ts";
 
@@ -30,21 +30,26 @@ export class KeptRenders {
   readonly #cache: RenderCache;
   readonly #chart: Chart;
   readonly #content: string;
+  /** From before the content was read. */
+  readonly #times: string | undefined;
   /** What all of its renders depend on. */
   readonly #basis: string;
 
-  private constructor(cache: RenderCache, chart: Chart, content: string) {
+  private constructor(cache: RenderCache, chart: Chart, content: string, times: string | undefined) {
     this.#cache = cache;
     this.#chart = chart;
     this.#content = content;
+    this.#times = times;
     const settings = Object.entries(process.env).filter(([name]) => name.startsWith("HELM_"));
     this.#basis = JSON.stringify([format, chart.helm.version, settings.sort(), content, chart.path]);
   }
 
   /** Undefined if there is no cache, or if the chart has a file that cannot be read. */
   static open(cache: RenderCache | undefined, chart: Chart): KeptRenders | undefined {
-    const content = cache && contentDigest(chart.source);
-    return cache && content !== undefined ? new KeptRenders(cache, chart, content) : undefined;
+    if (cache === undefined) return undefined;
+    const times = fileTimes(chart.source);
+    const content = contentDigest(chart.source);
+    return content === undefined ? undefined : new KeptRenders(cache, chart, content, times);
   }
 
   /** An earlier render with the same inputs, and the same answers to all that it has asked. */
@@ -70,8 +75,7 @@ export class KeptRenders {
     // With `tpl`, a chart also runs the actions in its values, and in what it has looked up.
     const found = JSON.stringify(paths.map((path) => answerAt(request, path)));
     if (readsClock(request.key) || readsClock(found) || mayReadClock(source)) return;
-    // A local chart may have been edited while helm ran.
-    if (contentDigest(source) !== this.#content) return;
+    if (this.#wasEdited()) return;
     const header: Header = KeelsonError.is(output)
       ? { id, failure: { message: output.message, fix: output.fix } }
       : { id };
@@ -80,6 +84,13 @@ export class KeptRenders {
     if (request.answers === undefined) return;
     const others = this.#knownPaths(request).filter((each) => each.join() !== paths.join());
     this.#cache.write(this.#keyOf(request), JSON.stringify([paths, ...others].slice(0, maxPathLists)));
+  }
+
+  /** A local chart may have been edited while helm ran. */
+  #wasEdited(): boolean {
+    const { source } = this.#chart;
+    const isUntouched = this.#times !== undefined && fileTimes(source) === this.#times;
+    return !isUntouched && contentDigest(source) !== this.#content;
   }
 
   /** What earlier renders have looked up, which depends on what they have found. */

@@ -10,6 +10,8 @@ import {
   writeFileSync,
 } from "node:fs";
 import { join } from "node:path";
+import { mock } from "node:test";
+import { setTimeout } from "node:timers/promises";
 import fc from "fast-check";
 import { readsClock } from "../../../../constructs/manifests/helm/chart-text.ts";
 import { KeptRenders } from "../../../../constructs/manifests/helm/kept-renders.ts";
@@ -139,6 +141,44 @@ describe("A kept render", () => {
 
       assert.equal(open()?.find(request) !== undefined, isUsed);
     });
+
+  const edits = {
+    nothing: () => undefined,
+    "a changed file": (chart: string) => {
+      writeFileSync(join(chart, "values.yaml"), "a: 2");
+    },
+    "a deleted file": (chart: string) => {
+      rmSync(join(chart, "values.yaml"));
+    },
+    "a link to another chart": (chart: string) => {
+      rmSync(chart);
+      symlinkSync("two", chart);
+    },
+  };
+
+  for (const [edit, apply] of Object.entries(edits))
+    for (const isOld of [false, true])
+      it(`is kept only for the files that helm has read: ${edit} in ${isOld ? "an old" : "a new"} chart`, async () => {
+        const chart = join(tree({ "one/values.yaml": "a: 1", "two/values.yaml": "a: 2" }), "chart");
+        symlinkSync("one", chart);
+        await setTimeout(30);
+        const start = isOld ? Date.now() : performance.timeOrigin;
+        const origin = mock.getter(performance, "timeOrigin", () => start);
+        const texts = new Map<string, string>();
+        const cache = { read: (key: string) => texts.get(key), write: texts.set.bind(texts) };
+        const source = { id: chart, pathIn: () => chart };
+        const request = { key: "values", sample: 0, answers: undefined, start: () => assert.fail() };
+
+        try {
+          const kept = KeptRenders.open(cache, { helm: { version: "v4.2.0" } as Helm, source, path: "db" });
+          apply(chart);
+          kept?.keep(request, { id: "first", output: "kind: List", paths: [] });
+        } finally {
+          origin.mock.restore();
+        }
+
+        assert.equal(texts.size, edit === "nothing" ? 1 : 0);
+      });
 });
 
 describe("readsClock", () => {
