@@ -2,7 +2,7 @@ import { parseArgs } from "node:util";
 
 import { endToEndFiles } from "./testing/e2e.ts";
 import { isInGate } from "./testing/gate.ts";
-import { gateInputs, modelInputs } from "./testing/inputs.ts";
+import { gateInputs } from "./testing/inputs.ts";
 import {
   classifyFailures,
   formatUnclassified,
@@ -53,11 +53,11 @@ await runCommand(usage, async (run) => {
   const files = shardOf(hasNames ? selected : selected.filter((file) => !isInGate(file)), values.shard);
   if (files.length === 0) throw new UsageError("--shard and --except leave none of the files");
   const revision = await currentRevision();
-  const inputs = [await gateInputs(), await modelInputs()].filter((each) => each !== undefined);
+  const inputs = await gateInputs();
   const suite = {
     files,
     named: hasNames ? files : undefined,
-    accepted: [revision, ...inputs, ...(await commitsSince(values.since))],
+    accepted: [revision, ...(inputs === undefined ? [] : [inputs]), ...(await commitsSince(values.since))],
     when: values.since === undefined ? `at ${revision}` : `since ${values.since}`,
     setUp: () => prepareTools(run.children),
   };

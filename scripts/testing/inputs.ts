@@ -1,14 +1,11 @@
-// A record cannot name the commit that contains it. So some passes carry a digest of the files that they depend on, and
+// A record cannot name the commit that contains it. So the gate's passes carry a digest of the files that they depend on, and
 // count for every commit with the same digest.
 import { createHash } from "node:crypto";
 import { isInGate } from "./gate.ts";
 import { git, recordFiles } from "./revision.ts";
 
-/** This test checks the model against old code. */
-const modelTest = "test/long/pulumi/model-finds-faults.test.ts";
-
-/** The gate follows the tutorials and the troubleshooting guide, and the package contains the other two pages. */
-const testedPages = /^docs\/(getting-started\/|guides\/troubleshooting\.md$|errors\.md$|findings\.md$)/;
+/** The gate follows the tutorials, and the package contains the other two pages. */
+const testedPages = /^docs\/(getting-started\/|errors\.md$|findings\.md$)/;
 
 const manifests = ["package.json", "package-lock.json", "cli/create/package.json"];
 
@@ -20,25 +17,11 @@ interface Manifest {
 
 /** The digest of a test file's inputs. Undefined if its passes count for only one commit. */
 export async function inputsOf(file: string): Promise<string | undefined> {
-  if (isInGate(file)) return await gateInputs();
-  return file === modelTest ? await modelInputs() : undefined;
+  return isInGate(file) ? await gateInputs() : undefined;
 }
 
 /** The digest of everything that can affect the gate. Undefined if any of it has uncommitted changes. */
-export function gateInputs(cwd = "."): Promise<string | undefined> {
-  return digestOf(cwd, (path) => {
-    if (/^test\/.*\.test\.ts$/.test(path)) return isInGate(path);
-    if (/^(docs\/.*|[^/]*)\.md$/.test(path)) return testedPages.test(path);
-    return !recordFiles.includes(path);
-  });
-}
-
-/** The digest of the model and its test. Undefined if they have uncommitted changes. */
-export function modelInputs(): Promise<string | undefined> {
-  return digestOf(".", (path) => path === modelTest || path.startsWith("test/support/model/"));
-}
-
-async function digestOf(cwd: string, isInput: (path: string) => boolean): Promise<string | undefined> {
+export async function gateInputs(cwd = "."): Promise<string | undefined> {
   const list = async (command: string, ...args: readonly string[]): Promise<readonly string[]> =>
     (await git(cwd, command, "-z", ...args)).split("\0").filter(Boolean);
   const changed = await list("diff", "--name-only", "--no-renames", "HEAD");
@@ -51,6 +34,12 @@ async function digestOf(cwd: string, isInput: (path: string) => boolean): Promis
     hash.update(manifests.includes(path) ? withoutVersion(await git(cwd, "show", `HEAD:${path}`)) : entry);
   }
   return hash.digest("hex").slice(0, 16);
+}
+
+function isInput(path: string): boolean {
+  if (/^test\/.*\.test\.ts$/.test(path)) return isInGate(path);
+  if (/^(docs\/.*|[^/]*)\.md$/.test(path)) return testedPages.test(path);
+  return !recordFiles.includes(path);
 }
 
 function withoutVersion(text: string): string {

@@ -17,7 +17,7 @@ type Files = Readonly<Record<string, string>>;
 const checkout = join(import.meta.dirname, "../..");
 const gate = gatePatterns.map((pattern) => pattern.replace("*", "one"));
 const [first = "", ...others] = gate;
-const model = "test/long/pulumi/model-finds-faults.test.ts";
+const outside = "test/long/pulumi/outside.test.ts";
 const passing = 'it("passes", () => {});';
 
 function manifests(version: string, dependency = "1.0.0"): Files {
@@ -82,7 +82,7 @@ describe("A repository with a gate", () => {
       "scripts/cloud-sdks.ts": "",
       "scripts/toolchain.ts": "",
       ...manifests("1.0.0"),
-      ...Object.fromEntries([...gate, model].map((file) => [file, passing])),
+      ...Object.fromEntries([...gate, outside].map((file) => [file, passing])),
     });
   });
 
@@ -114,7 +114,7 @@ describe("A repository with a gate", () => {
     ["the version", manifests("1.1.0"), true],
     ["the changelog and a guide", { "CHANGELOG.md": "", "docs/guides/a.md": "" }, true],
     ["the record of failures", { [failuresFile]: "" }, true],
-    ["a test outside the gate", { [model]: "" }, true],
+    ["a test outside the gate", { [outside]: "" }, true],
     ["a dependency that has the same version", manifests("1.1.0", "1.1.0"), false],
     ["a tutorial", { "docs/getting-started/a.md": "" }, false],
     ["a template's page", { "cli/templates/README.md": "" }, false],
@@ -141,13 +141,11 @@ describe("A repository with a gate", () => {
     assert.match(run("gate", 2, "--report"), /no file matches/);
   });
 
-  it("runs the other files as long tests, and the model's test only after a change to the model", () => {
-    assert.deepEqual(run("long", 0).match(/(?<=^== )test\S+$/gm), [model]);
-
-    commit({ "cli/main.ts": "" });
+  it("runs the other files as long tests, once for each commit", () => {
+    assert.deepEqual(run("long", 0).match(/(?<=^== )test\S+$/gm), [outside]);
     assert.doesNotMatch(run("long", 0), /^== /m);
 
-    commit({ "test/support/model/steps.ts": "" });
+    commit({ "cli/main.ts": "" });
     assert.match(run("long", 0, "--report"), /^0 of 1 files/m);
   });
 

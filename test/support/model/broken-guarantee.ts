@@ -1,9 +1,8 @@
 /** The failure of a sequence. Its message lists the steps in the form that a fixed case takes. */
-export class BrokenGuarantee<Step> extends Error {
+export class BrokenGuarantee extends Error {
   readonly violations: readonly string[];
-  readonly steps: readonly Step[];
 
-  constructor(name: string, violations: readonly string[], steps: readonly Step[], output: string) {
+  constructor(name: string, violations: readonly string[], steps: readonly object[], output: string) {
     const lines = steps.map((step) => `  ${JSON.stringify(step)},`);
     super(
       [
@@ -16,6 +15,5 @@ export class BrokenGuarantee<Step> extends Error {
       ].join("\n"),
     );
     this.violations = violations;
-    this.steps = steps;
   }
 }

@@ -9,16 +9,15 @@ import { type Command, isStackMove, type PlannedStep, type StackMove, type Step 
 import { World } from "./world.ts";
 
 /** A step that has run. A command has an exit code, which is null after a kill. */
-export type TakenStep = Step & { readonly code?: number | null };
+type TakenStep = Step & { readonly code?: number | null };
 
 /**
  * Runs at least `length` steps of a seed. The last ones repair both stacks and destroy them.
  *
- * @param checkout the keelson to test, by default this one
  * @throws BrokenGuarantee
  */
-export function runSeed(seed: number, length: number, checkout?: string): Promise<readonly TakenStep[]> {
-  return withSequence(`Seed ${seed}`, checkout, async (sequence) => {
+export function runSeed(seed: number, length: number): Promise<readonly TakenStep[]> {
+  return withSequence(`Seed ${seed}`, async (sequence) => {
     const ending = stackIds.flatMap(
       (stack) =>
         [
@@ -36,15 +35,14 @@ export function runSeed(seed: number, length: number, checkout?: string): Promis
 
 /** Runs given steps, such as a shortened copy of those that a failure has printed. */
 export function runSteps(steps: readonly PlannedStep[]): Promise<readonly TakenStep[]> {
-  return withSequence("The sequence", undefined, (sequence) => sequence.follow(steps));
+  return withSequence("The sequence", (sequence) => sequence.follow(steps));
 }
 
 async function withSequence(
   name: string,
-  checkout: string | undefined,
   work: (sequence: Sequence) => Promise<void>,
 ): Promise<readonly TakenStep[]> {
-  const world = await World.start(checkout);
+  const world = await World.start();
   try {
     const sequence = new Sequence(name, world);
     await work(sequence);

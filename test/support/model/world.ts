@@ -81,9 +81,8 @@ export class World {
     this.#controllers = { prod: new Controllers(clusters.prod), staging: new Controllers(clusters.staging) };
   }
 
-  static async start(
-    checkout = process.env["TEST_CHECKOUT"] ?? join(import.meta.dirname, "../../.."),
-  ): Promise<World> {
+  static async start(): Promise<World> {
+    const checkout = process.env["TEST_CHECKOUT"] ?? join(import.meta.dirname, "../../..");
     const bundle = await bundledProgram(checkout);
     const project = await EngineProject.create({
       program: `import ${JSON.stringify(bundle)};`,

@@ -1,40 +1,42 @@
+import assert from "node:assert/strict";
+import { randomInt } from "node:crypto";
 import fc from "fast-check";
 import { defaultKubernetes } from "../../../clusters/kubernetes-versions.ts";
 import { waitFor } from "../../../internal/waiting/wait.ts";
 import { waitForApp } from "../../../scripts/local/clusters.ts";
-import { killAt } from "../clusters/killable-run.ts";
-import { previousKubernetes } from "../clusters/previous-kubernetes.ts";
-import { assertHardenedCluster } from "../hardening/cis.ts";
-import type { HardenedStack, Hosts } from "../hardening/hardened-stack.ts";
-import { succeed } from "../harness/command.ts";
-import { LifecycleStory, type Snapshot } from "./lifecycle-story.ts";
-import { skipPreview } from "../engine/skip-preview.ts";
+import { killAt } from "../../support/clusters/killable-run.ts";
+import { previousKubernetes } from "../../support/clusters/previous-kubernetes.ts";
+import { assertHardenedCluster } from "../../support/hardening/cis.ts";
+import type { HardenedStack, Hosts } from "../../support/hardening/hardened-stack.ts";
+import { succeed } from "../../support/harness/command.ts";
+import { LifecycleStory, type Snapshot } from "../../support/journeys/lifecycle-story.ts";
+import { skipPreview } from "../../support/engine/skip-preview.ts";
 
-/** Declares the tests of one sequence. Each has its own file, because it takes half an hour and passes are recorded by file. */
-export function describeLifecycleSequence(usualSeed: number): void {
-  const seed = Number(process.env["KEELSON_SEED"] ?? usualSeed);
-  describe(`a hardened cluster in the sequence of seed ${String(seed)}`, function () {
-    this.timeout(900_000);
-    const story = new LifecycleStory(`story${String(seed)}`, { isSchedulable: true });
-    const steps = stepsOf(story);
-    let unencrypted: Snapshot;
+// A seed that has passed rarely finds more, so each run tries a new one. The title names it.
+const seed = Number(process.env["KEELSON_SEED"] ?? randomInt(1, 1_000_000));
+assert.ok(Number.isInteger(seed), "Set KEELSON_SEED to a number, such as 7");
 
-    story.step("is created without hardening", () => story.create({ kubernetes: previousKubernetes }));
+describe(`a hardened cluster in the sequence of seed ${String(seed)}`, function () {
+  this.timeout(900_000);
+  const story = new LifecycleStory("story", { isSchedulable: true });
+  const steps = stepsOf(story);
+  let unencrypted: Snapshot;
 
-    story.step("is hardened while its only control plane host runs", async () => {
-      unencrypted = await story.snapshot();
-      await story.update({ hardening: "cis" });
-    });
+  story.step("is created without hardening", () => story.create({ kubernetes: previousKubernetes }));
 
-    story.step("encrypts the Secrets of an earlier snapshot", () => story.restore(unencrypted));
-
-    for (const [index, name] of sequenceOf(Object.keys(steps), seed).entries())
-      story.step(`works after step ${String(index + 1)}: ${name}`, steps[name]!);
+  story.step("is hardened while its only control plane host runs", async () => {
+    unencrypted = await story.snapshot();
+    await story.update({ hardening: "cis" });
   });
-}
+
+  story.step("encrypts the Secrets of an earlier snapshot", () => story.restore(unencrypted));
+
+  for (const [index, name] of sequenceOf(Object.keys(steps)).entries())
+    story.step(`works after step ${String(index + 1)}: ${name}`, steps[name]!);
+});
 
 /** Every step once and a second restore, in any order in which the snapshot precedes the restores. */
-function sequenceOf(steps: readonly string[], seed: number): readonly string[] {
+function sequenceOf(steps: readonly string[]): readonly string[] {
   const all = [...steps, "restore the snapshot"];
   const orders = fc
     .shuffledSubarray(all, { minLength: all.length })

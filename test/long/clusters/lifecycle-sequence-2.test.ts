@@ -1,3 +1,0 @@
-import { describeLifecycleSequence } from "../../support/journeys/lifecycle-sequence.ts";
-
-describeLifecycleSequence(2);
