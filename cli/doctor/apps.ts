@@ -200,8 +200,9 @@ async function unreadyPodOf(
   const { namespace } = object.metadata;
   const labelSelector = selectorText(valueAt(object, "spec.selector"));
   if (namespace === undefined || labelSelector === "") return undefined;
+  const scope = { namespace, labelSelector, isOneWorkload: true, signal };
   // Without the pods, the object's own status still shows the problem.
-  const pods = await unreadyPods(client, { namespace, labelSelector, signal }).catch(ifForbidden([]));
+  const pods = await unreadyPods(client, scope).catch(ifForbidden([]));
   return pods.find(({ isCrashLooping }) => isCrashLooping) ?? pods[0];
 }
 

@@ -30,28 +30,43 @@ export interface PodScope {
   readonly node?: string;
   /** @default - all pods */
   readonly labelSelector?: string;
+  /** Whether they are one workload's, whose earlier revisions are left out while the newest has such a pod. @default false */
+  readonly isOneWorkload?: boolean;
   readonly signal?: AbortSignal | undefined;
 }
 
 /** The pods that are not ready, each with its node, its container and the failing probe. */
 export async function unreadyPods(
   client: BorrowedClient,
-  { namespace = "kube-system", node, labelSelector, signal }: PodScope,
+  { namespace = "kube-system", node, labelSelector, isOneWorkload = false, signal }: PodScope,
 ): Promise<readonly UnreadyPod[]> {
   const api = new KubeApi(client, signal);
   const fields = node === undefined ? undefined : { "spec.nodeName": node };
   const all = await api.list(Pod, { namespace, fields, labels: labelSelector });
-  const pods = all.filter((pod) => isUnready(pod) && !isLeftByShutdown(pod));
+  const unready = all.filter((pod) => isUnready(pod) && !isLeftByShutdown(pod));
+  const newest = isOneWorkload ? ofNewestRevision(all).filter((pod) => unready.includes(pod)) : [];
+  const pods = newest.some((pod) => !isEvicted(pod)) ? newest : unready;
   if (pods.length === 0) return [];
   const warnings = oldestFirst(await api.list(Event, { namespace, fields: { type: "Warning" } }));
   const found = pods.map((pod) => ({ ...explain(pod, namespace, warnings), ...needsOf(pod, namespace) }));
   // Pods with a failing container come first. A pending pod is more often an effect than the cause.
   // An evicted pod comes last, because it stays long after its node has recovered.
-  const evicted = new Set(
-    pods.filter(({ status }) => status?.reason === "Evicted").map(({ metadata }) => metadata.name),
-  );
+  const evicted = new Set(pods.filter(isEvicted).map(({ metadata }) => metadata.name));
   const rank = ({ name, container }: UnreadyPod): number => (evicted.has(name) ? 2 : Number(!container));
   return found.toSorted((left, right) => rank(left) - rank(right));
+}
+
+/** The pods with the same template as the one that was created last. */
+function ofNewestRevision(pods: readonly Pod[]): readonly Pod[] {
+  const createdAt = ({ metadata }: Pod): string => metadata.creationTimestamp ?? "";
+  const revisionOf = ({ metadata: { labels = {} } }: Pod): string | undefined =>
+    labels["pod-template-hash"] ?? labels["controller-revision-hash"];
+  const last = pods.toSorted((left, right) => createdAt(left).localeCompare(createdAt(right))).at(-1);
+  return last ? pods.filter((pod) => revisionOf(pod) === revisionOf(last)) : [];
+}
+
+function isEvicted({ status }: Pod): boolean {
+  return status?.reason === "Evicted";
 }
 
 /** Descriptions for a message of one line: a large cluster may have hundreds of such pods. */

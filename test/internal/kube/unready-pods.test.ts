@@ -66,6 +66,33 @@ describe("unreadyPods", () => {
       ["new", "old"],
     );
   });
+
+  const ready = { conditions: [{ type: "Ready", status: "True" }] };
+  const crashing = { containerStatuses: [{ name: "app", ...states["waits for its next start"] }] };
+  for (const label of ["pod-template-hash", "controller-revision-hash"])
+    for (const [title, status, expected] of [
+      ["the newest revision's pod, although an earlier one crashes", { phase: "Pending" }, ["b"]],
+      ["an earlier revision's pod if the newest is ready", ready, ["a"]],
+      ["an earlier revision's pod first if the newest was evicted", { reason: "Evicted" }, ["a", "b"]],
+    ] as const)
+      it(`names ${title}, by ${label}`, async () => {
+        const metadataOf = (name: string, day: number) => ({
+          name,
+          labels: { [label]: name },
+          creationTimestamp: `2027-01-0${day}T00:00:00Z`,
+        });
+        const client = clientWith(
+          { metadata: metadataOf("b", 2), status },
+          { metadata: metadataOf("a", 1), status: crashing },
+        );
+
+        const found = await unreadyPods(client, { isOneWorkload: true });
+
+        assert.deepEqual(
+          found.map(({ name }) => name),
+          expected,
+        );
+      });
 });
 
 function clientWith(...objects: readonly object[]): BorrowedClient {
