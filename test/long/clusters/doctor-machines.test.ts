@@ -144,6 +144,12 @@ describe("keelson doctor on local machines", function () {
 
   it("names a node's leaked addresses for pods, and its command releases only those", async () => {
     const folder = "/var/lib/cni/networks/k8s-pod-network";
+    // The kubelet releases the address of doctor's last probe only after its Pod object is gone.
+    await eventually(async () => {
+      const pods = await stack.run("cp1", `${kubectl} get pods -A -o jsonpath={..status.podIP}`);
+      for (const address of (await stack.run("w1", `cd ${folder} && ls *.*.*.*`)).trim().split("\n"))
+        assert.ok(pods.split(/\s+/).includes(address), `${address} is still reserved`);
+    }, 120);
     const used = await stack.run("w1", `ls ${folder}/*.*.*.*`);
     const range = /\d+\.\d+\.\d+\./.exec(used)![0];
     const leak = `for n in $(seq 2 254); do [ -e ${range}$n ] || echo gone >${range}$n; done`;
