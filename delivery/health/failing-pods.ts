@@ -7,7 +7,7 @@ import { kindOf } from "../../internal/kube/model/object-id.ts";
 import { type KubeObject, nameOf } from "../../internal/kube/model/object.ts";
 import { podTemplateAt } from "../../internal/kube/model/pod-template.ts";
 import { rolloutOf } from "../../internal/kube/model/readiness-rollout.ts";
-import { isLeftByShutdown, isUnready, oldestFirst } from "../../internal/kube/unready-pods.ts";
+import { isEvicted, isLeftByShutdown, isUnready, oldestFirst } from "../../internal/kube/unready-pods.ts";
 import type { Session } from "../api/session.ts";
 import { findAllLive } from "../inventory/live-state.ts";
 import { causeOf, type Crash, crashOf, type PodCause } from "./pod-cause.ts";
@@ -133,7 +133,7 @@ function revisionOf({ metadata }: KubeObject): string | undefined {
 
 /** A pending pod is more often an effect than the cause, and an evicted one stays long after its node has recovered. */
 function rankOf(pod: Pod): number {
-  if (pod.status?.reason === "Evicted") return -1;
+  if (isEvicted(pod)) return -1;
   const crash = crashOf(pod);
   return crash === undefined ? Number(pod.status?.containerStatuses !== undefined) : 2 + crash.restarts;
 }

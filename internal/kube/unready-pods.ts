@@ -65,7 +65,8 @@ function ofNewestRevision(pods: readonly Pod[]): readonly Pod[] {
   return last ? pods.filter((pod) => revisionOf(pod) === revisionOf(last)) : [];
 }
 
-function isEvicted({ status }: Pod): boolean {
+/** Whether the kubelet has evicted a pod. Its object stays until it is garbage collected. */
+export function isEvicted({ status }: Pod): boolean {
   return status?.reason === "Evicted";
 }
 

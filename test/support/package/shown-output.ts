@@ -1,4 +1,5 @@
 import { stripVTControlCharacters } from "node:util";
+import { escapePattern } from "../../../cli/compose/source/variables.ts";
 
 /**
  * Whether a block of a page is an excerpt of a command's output: whole lines, in order and without a gap.
@@ -8,7 +9,7 @@ import { stripVTControlCharacters } from "node:util";
  */
 export function isShownIn(block: string, output: string): boolean {
   const lines = comparableLines(block).map((line) =>
-    line === "…" ? "(?:.*\\n)*?" : `${line.split(/ ?… ?/).map(escaped).join(".*")}\\n`,
+    line === "…" ? "(?:.*\\n)*?" : `${line.split(/ ?… ?/).map(escapePattern).join(".*")}\\n`,
   );
   return new RegExp(`^${lines.join("")}`, "m").test(`${comparableLines(output).join("\n")}\n`);
 }
@@ -28,8 +29,4 @@ function comparableLines(text: string): readonly string[] {
     .split(/[\r\n]/)
     .map((line) => line.trim().replaceAll(/\s+/g, " "))
     .filter((line) => line !== "");
-}
-
-function escaped(text: string): string {
-  return text.replaceAll(/[$()*+.?[\\\]^{|}]/g, String.raw`\$&`);
 }
