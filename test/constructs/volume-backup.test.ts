@@ -17,7 +17,11 @@ import { podSecurityViolations } from "../../constructs/checks/rules/pod-securit
 import { render, type Rendering } from "../../constructs/testing/index.ts";
 import { digest } from "../../constructs/values/digest.ts";
 import { at, listAt, type Part } from "../../constructs/values/manifest-fields.ts";
-import { requireBackupScript, restoreScript } from "../../constructs/workloads/volume-backup/scripts.ts";
+import {
+  overwriteOnceScript,
+  requireBackupScript,
+  restoreScript,
+} from "../../constructs/workloads/volume-backup/scripts.ts";
 import { runCommand, succeed } from "../support/harness/command.ts";
 
 const image = "ghcr.io/acme/shop:1.4.2";
@@ -192,6 +196,7 @@ describe("the restore of a Volume", () => {
   it("keeps its script, because a change restarts the apps that have it", () => {
     assert.equal(digest(restoreScript()), "a863c9c3");
     assert.equal(digest(requireBackupScript()), "4524ebb3");
+    assert.equal(digest(overwriteOnceScript()), "aa208687");
   });
 });
 

@@ -267,6 +267,35 @@ for (const restic of [resticArtifact(), oldestRestic])
       assert.equal(await text(volume), "d\n");
     });
 
+    it("does not overwrite data again if the volume's record is unreadable", async () => {
+      const volume = await volumeWith("echo a >file");
+      succeed(await backUp(volume));
+      succeed(await restore(volume, { overwrite: "one" }));
+      await asApp(volume, "echo b >file; chmod 222 .keelson-backup");
+
+      assertRefused(await restore(volume, { overwrite: "one" }), /the record of its restores is unreadable/);
+      assert.equal(await text(volume), "b\n");
+
+      await asApp(volume, "chmod 664 .keelson-backup");
+      succeed(await restore(volume, { overwrite: "one" }));
+      assert.equal(await text(volume), "b\n");
+    });
+
+    it("does not overwrite data again if one read of the volume fails", async () => {
+      const volume = await volumeWith("echo a >file");
+      succeed(await backUp(volume));
+      succeed(await restore(volume, { overwrite: "one" }));
+      await asApp(volume, "echo b >file");
+      const { restore: container } = containers({}, { overwrite: "one" });
+      const [shell = "", flag = "", script = ""] = at(container, "command") as string[];
+
+      for (const reader of ["ls", "cat", "grep", "sed", "find"]) {
+        await run(volume, container, [shell, flag, `${reader}() { return 2; }\n${script}`]);
+
+        assert.equal(await text(volume), "b\n", `with a failing ${reader}`);
+      }
+    });
+
     it("finishes an interrupted restore before the app starts, and takes no backup until then", async () => {
       const source = await volumeWith("echo a >file; echo b >other");
       succeed(await backUp(source));
