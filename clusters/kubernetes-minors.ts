@@ -87,8 +87,8 @@ export const kubernetesMinors: readonly KubernetesMinor[] = [
   },
   {
     minor: "1.37",
-    newestPatch: 3,
-    buildablePatches: [3],
+    newestPatch: 4,
+    buildablePatches: [3, 4],
     schemaPatch: 3,
     endOfLife: "2027-10-28",
     coredns: "1.14.7",

@@ -127,7 +127,7 @@ describe("the upgrade of three control plane hosts and two workers with an app, 
   });
 
   describe("and then its broken hosts", () => {
-    const newest = "1.37.3";
+    const newest = "1.37.4";
     const note = "/var/lib/keelson-storage/notes/note";
     const snapshot = "/var/lib/keelson/backups/copied-here";
     const generations: Record<string, number> = {};

@@ -8,7 +8,7 @@ import { skipWithoutLocalMachines } from "../../support/harness/skip.ts";
 const kubectl = "kubectl --kubeconfig /etc/kubernetes/admin.conf";
 const planes = ["cp1", "cp2", "cp3"];
 /** Its kubeadm defaults to a different etcd than keelson runs. */
-const newest = "1.37.3";
+const newest = "1.37.4";
 /** The kubeadm of this version puts an administrator group into the API server's client certificate. Later ones do not. */
 const withGroup = "1.35.4";
 
