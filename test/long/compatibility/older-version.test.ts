@@ -45,177 +45,168 @@ const released = [
 const witness = { collection: "/api/v1/namespaces/default/configmaps", name: "in-snapshot" };
 
 for (const [release, commit] of released) {
-  describeLong(
-    `A stack with a cluster and apps created by keelson ${release} at ${commit.slice(0, 8)}`,
-    () => {
-      const today = pulumiStack(project, "test");
-      let earlier: EarlierRelease | undefined;
-      let made: ReadonlyMap<string, string>;
-      let worker: string;
-      let kubeconfig: string;
-      let snapshot: string;
-      // The first release had no snapshots.
-      const hasSnapshots = release !== "0.1.0";
+  describeLong(`A cluster and apps created by keelson ${release} at ${commit.slice(0, 8)}`, () => {
+    const today = pulumiStack(project, "test");
+    let earlier: EarlierRelease | undefined;
+    let made: ReadonlyMap<string, string>;
+    let worker: string;
+    let kubeconfig: string;
+    let snapshot: string;
+    // The first release had no snapshots.
+    const hasSnapshots = release !== "0.1.0";
 
-      before(async function () {
-        // With an empty cache, this builds the commit's version of Kubernetes.
-        this.timeout(3_600_000);
-        skipWithoutLocalMachines(this);
-        if (!(await hasCommit(commit))) skipBecause(this, `this clone does not reach back to ${commit}`);
-        earlier = await earlierRelease(commit, [join(program, "Pulumi.yaml"), join(program, "index.ts")]);
-        // The cluster keeps its version, so this checkout needs these binaries anyway, and the commit can borrow them.
-        await resolveBundle(earlier.kubernetes, { extraImages: ["demo"] });
-        succeed(await pulumiOf(earlier, ["stack", "init"]));
-        succeed(
-          await pulumiOf(earlier, [
-            "up",
-            "--yes",
-            skipPreview({ because: "the preview of an earlier release cannot be fixed any more" }),
-          ]),
-        );
-        // This file contains the salt of the stack's secrets.
-        await copyFile(join(earlier.folder, configuration), join(root, configuration));
-        made = await resources();
-        const { stdout } = succeed(await today(["stack", "output", "--json", "--show-secrets"]));
-        const outputs = JSON.parse(stdout) as { addresses: { w1: string }; kubeconfig: string };
-        [worker, kubeconfig] = [outputs.addresses.w1, outputs.kubeconfig];
-        for (const port of Object.values(ports)) await untilVersion(port, "1");
-        if (!hasSnapshots) return;
-        await request({
-          method: "POST",
-          path: witness.collection,
-          body: { metadata: { name: witness.name } },
-        });
-        snapshot = succeed(await keelson(earlier, ["snapshot", "--to", earlier.folder])).stdout.trim();
+    before(async function () {
+      // With an empty cache, this builds the commit's version of Kubernetes.
+      this.timeout(3_600_000);
+      skipWithoutLocalMachines(this);
+      if (!(await hasCommit(commit))) skipBecause(this, `this clone does not reach back to ${commit}`);
+      earlier = await earlierRelease(commit, [join(program, "Pulumi.yaml"), join(program, "index.ts")]);
+      // The cluster keeps its version, so this checkout needs these binaries anyway, and the commit can borrow them.
+      await resolveBundle(earlier.kubernetes, { extraImages: ["demo"] });
+      succeed(await pulumiOf(earlier, ["stack", "init"]));
+      succeed(
+        await pulumiOf(earlier, [
+          "up",
+          "--yes",
+          skipPreview({ because: "the preview of an earlier release cannot be fixed any more" }),
+        ]),
+      );
+      // This file contains the salt of the stack's secrets.
+      await copyFile(join(earlier.folder, configuration), join(root, configuration));
+      made = await resources();
+      const { stdout } = succeed(await today(["stack", "output", "--json", "--show-secrets"]));
+      const outputs = JSON.parse(stdout) as { addresses: { w1: string }; kubeconfig: string };
+      [worker, kubeconfig] = [outputs.addresses.w1, outputs.kubeconfig];
+      for (const port of Object.values(ports)) await untilVersion(port, "1");
+      if (!hasSnapshots) return;
+      await request({ method: "POST", path: witness.collection, body: { metadata: { name: witness.name } } });
+      snapshot = succeed(await keelson(earlier, ["snapshot", "--to", earlier.folder])).stdout.trim();
+    });
+
+    after(async () => {
+      // The next commit creates a stack of the same name.
+      await today(["stack", "rm", "--yes", "--force"]);
+      for (const machine of await localMachines().list(fleet)) await localMachines().destroy(machine);
+      await rm(join(root, configuration), { force: true });
+      if (earlier) await rm(earlier.folder, { recursive: true, force: true });
+    });
+
+    /** Maps each URN to the resource's ID and creation time, which reveal a replacement. */
+    const resources = async (): Promise<ReadonlyMap<string, string>> => {
+      const { stdout } = succeed(await today(["stack", "export"]));
+      const { deployment } = JSON.parse(stdout) as Exported;
+      return new Map(deployment.resources.map(({ urn, id = "", created = "" }) => [urn, `${id} ${created}`]));
+    };
+    /** Uses a new connection, because a keep-alive connection stays with its pod. */
+    const version = async (port: number): Promise<string> =>
+      (JSON.parse(await ask({ address: worker, port })) as { readonly version: string }).version;
+    /** Both versions may respond for a while, so a single response proves nothing. */
+    const untilVersion = (port: number, wanted: string): Promise<unknown> =>
+      waitFor({
+        what: `port ${port} to answer with version ${wanted} alone`,
+        deadlineMs: 60_000,
+        probe: async () => {
+          const answers = await Promise.all(Array.from({ length: 20 }, () => version(port).catch(String)));
+          return answers.every((answer) => answer === wanted) || undefined;
+        },
       });
-
-      after(async () => {
-        // The next commit creates a stack of the same name.
-        await today(["stack", "rm", "--yes", "--force"]);
-        for (const machine of await localMachines().list(fleet)) await localMachines().destroy(machine);
-        await rm(join(root, configuration), { force: true });
-        if (earlier) await rm(earlier.folder, { recursive: true, force: true });
-      });
-
-      /** Maps each URN to the resource's ID and creation time, which reveal a replacement. */
-      const resources = async (): Promise<ReadonlyMap<string, string>> => {
-        const { stdout } = succeed(await today(["stack", "export"]));
-        const { deployment } = JSON.parse(stdout) as Exported;
-        return new Map(
-          deployment.resources.map(({ urn, id = "", created = "" }) => [urn, `${id} ${created}`]),
-        );
-      };
-      /** Uses a new connection, because a keep-alive connection stays with its pod. */
-      const version = async (port: number): Promise<string> =>
-        (JSON.parse(await ask({ address: worker, port })) as { readonly version: string }).version;
-      /** Both versions may respond for a while, so a single response proves nothing. */
-      const untilVersion = (port: number, wanted: string): Promise<unknown> =>
-        waitFor({
-          what: `port ${port} to answer with version ${wanted} alone`,
-          deadlineMs: 60_000,
-          probe: async () => {
-            const answers = await Promise.all(Array.from({ length: 20 }, () => version(port).catch(String)));
-            return answers.every((answer) => answer === wanted) || undefined;
-          },
-        });
-      const request = async <Reply>(what: KubeRequest): Promise<Reply> => {
-        const client = await kubeClient({ kubeconfig });
-        try {
-          return await client.request<Reply>(what);
-        } finally {
-          client.close();
-        }
-      };
-      const list = async <Item>(path: string): Promise<readonly Item[]> =>
-        (await request<{ readonly items: readonly Item[] }>({ path })).items;
-      /** The versions of an app's pods that are not terminating. */
-      const podVersions = async (namespace: string): Promise<readonly (string | undefined)[]> =>
-        (await list<Pod>(`/api/v1/namespaces/${namespace}/pods`))
-          .filter(({ metadata }) => metadata.deletionTimestamp === undefined)
-          .map(({ spec }) => spec.containers[0]?.env?.find(({ name }) => name === "VERSION")?.value);
-      /** Each pod of the apps, with its UID and the restarts of its container. */
-      const appPods = async (): Promise<readonly unknown[]> =>
-        (await list<Pod>("/api/v1/pods"))
-          .filter(({ metadata }) => metadata.namespace in ports)
-          .map(({ metadata, status }) => [metadata.uid, status.containerStatuses?.[0]?.restartCount]);
-      const up = async (env = {}): Promise<CommandResult> => succeed(await today(["up", "--yes"], { env }));
-      /** Asserts that no request to the apps fails during the work. */
-      const whileResponding = async <Result>(work: () => Promise<Result>): Promise<Result> => {
-        const watches = Object.values(ports).map((port) => watch(() => version(port)));
-        const result = work();
-        await Promise.allSettled([result]);
-        const seen = await Promise.all(watches.map((each) => each.end()));
-        const value = await result;
-        assert.deepEqual(
-          seen.flatMap(({ failures }) => failures),
-          [],
-        );
-        return value;
-      };
-
-      it("is updated without replacements while its apps keep responding", async () => {
-        const pods = await appPods();
-        assert.ok(pods.length >= 2);
-
-        const { output } = await whileResponding(up);
-
-        if (compareVersions(release, "0.4.0") >= 0) assert.deepEqual(await appPods(), pods);
-        for (const { status } of await list<Node>("/api/v1/nodes"))
-          assert.equal(status.nodeInfo.kubeletVersion, `v${earlier?.kubernetes ?? ""}`);
-        await waitFor({
-          what: "every kubelet to report this release's containerd",
-          deadlineMs: 60_000,
-          probe: async () => {
-            const runtimes = (await list<Node>("/api/v1/nodes")).map(
-              ({ status }) => status.nodeInfo.containerRuntimeVersion,
-            );
-            return runtimes.every((each) => each.includes(versions.containerdBuilt)) || undefined;
-          },
-        });
-        assert.doesNotMatch(output, /\d+ (deleted|replaced)/);
-        const kept = await resources();
-        for (const [urn, identity] of made) assert.equal(kept.get(urn), identity, urn);
-        succeed(await today(["preview", "--expect-no-changes"]));
-      });
-
-      it("is refreshed, and has nothing to do afterwards", async () => {
-        succeed(await today(["refresh", "--yes"]));
-
-        succeed(await today(["preview", "--expect-no-changes"]));
-      });
-
-      it("deploys a new release of its apps", async () => {
-        await whileResponding(async () => {
-          await up({ TEST_VERSION: "2" });
-
-          // With "objects", `up` ends as `kubectl rollout status` does. A set does not wait for its pods by default.
-          assert.deepEqual(await podVersions("objects"), ["2"]);
-          // kube-proxy writes its rules at most once a second, and an old pod serves until then, by its preStop delay.
-          for (const port of Object.values(ports)) await untilVersion(port, "2");
-          assert.deepEqual(await podVersions("set"), ["2"]);
-        });
-      });
-
-      if (hasSnapshots) {
-        it("is restored from the snapshot that the commit took", async () => {
-          const path = `${witness.collection}/${witness.name}`;
-          await request({ method: "DELETE", path });
-
-          succeed(await keelson({ folder: root, env: {} }, ["restore", "lab", snapshot, "--yes"]));
-
-          await assert.doesNotReject(request({ path }));
-          for (const port of Object.values(ports)) await untilVersion(port, "1");
-          succeed(await today(["preview", "--expect-no-changes"]));
-        });
+    const request = async <Reply>(what: KubeRequest): Promise<Reply> => {
+      const client = await kubeClient({ kubeconfig });
+      try {
+        return await client.request<Reply>(what);
+      } finally {
+        client.close();
       }
+    };
+    const list = async <Item>(path: string): Promise<readonly Item[]> =>
+      (await request<{ readonly items: readonly Item[] }>({ path })).items;
+    /** The versions of an app's pods that are not terminating. */
+    const podVersions = async (namespace: string): Promise<readonly (string | undefined)[]> =>
+      (await list<Pod>(`/api/v1/namespaces/${namespace}/pods`))
+        .filter(({ metadata }) => metadata.deletionTimestamp === undefined)
+        .map(({ spec }) => spec.containers[0]?.env?.find(({ name }) => name === "VERSION")?.value);
+    /** Each pod of the apps, with its UID and the restarts of its container. */
+    const appPods = async (): Promise<readonly unknown[]> =>
+      (await list<Pod>("/api/v1/pods"))
+        .filter(({ metadata }) => metadata.namespace in ports)
+        .map(({ metadata, status }) => [metadata.uid, status.containerStatuses?.[0]?.restartCount]);
+    const up = async (env = {}): Promise<CommandResult> => succeed(await today(["up", "--yes"], { env }));
+    /** Asserts that no request to the apps fails during the work. */
+    const whileResponding = async <Result>(work: () => Promise<Result>): Promise<Result> => {
+      const watches = Object.values(ports).map((port) => watch(() => version(port)));
+      const result = work();
+      await Promise.allSettled([result]);
+      const seen = await Promise.all(watches.map((each) => each.end()));
+      const value = await result;
+      assert.deepEqual(
+        seen.flatMap(({ failures }) => failures),
+        [],
+      );
+      return value;
+    };
 
-      it("is destroyed", async () => {
-        succeed(await today(["destroy", "--yes"]));
+    it("is updated without replacements while its apps keep responding", async () => {
+      const pods = await appPods();
+      assert.ok(pods.length >= 2);
 
-        assert.deepEqual(await localMachines().list(fleet), []);
+      const { output } = await whileResponding(up);
+
+      if (compareVersions(release, "0.4.0") >= 0) assert.deepEqual(await appPods(), pods);
+      for (const { status } of await list<Node>("/api/v1/nodes"))
+        assert.equal(status.nodeInfo.kubeletVersion, `v${earlier?.kubernetes ?? ""}`);
+      await waitFor({
+        what: "every kubelet to report this release's containerd",
+        deadlineMs: 60_000,
+        probe: async () => {
+          const runtimes = (await list<Node>("/api/v1/nodes")).map(
+            ({ status }) => status.nodeInfo.containerRuntimeVersion,
+          );
+          return runtimes.every((each) => each.includes(versions.containerdBuilt)) || undefined;
+        },
       });
-    },
-  );
+      assert.doesNotMatch(output, /\d+ (deleted|replaced)/);
+      const kept = await resources();
+      for (const [urn, identity] of made) assert.equal(kept.get(urn), identity, urn);
+      succeed(await today(["preview", "--expect-no-changes"]));
+    });
+
+    it("is refreshed, and has nothing to do afterwards", async () => {
+      succeed(await today(["refresh", "--yes"]));
+
+      succeed(await today(["preview", "--expect-no-changes"]));
+    });
+
+    it("deploys a new release of its apps", async () => {
+      await whileResponding(async () => {
+        await up({ TEST_VERSION: "2" });
+
+        // With "objects", `up` ends as `kubectl rollout status` does. A set does not wait for its pods by default.
+        assert.deepEqual(await podVersions("objects"), ["2"]);
+        // kube-proxy writes its rules at most once a second, and an old pod serves until then, by its preStop delay.
+        for (const port of Object.values(ports)) await untilVersion(port, "2");
+        assert.deepEqual(await podVersions("set"), ["2"]);
+      });
+    });
+
+    if (hasSnapshots) {
+      it("is restored from the snapshot that the commit took", async () => {
+        const path = `${witness.collection}/${witness.name}`;
+        await request({ method: "DELETE", path });
+
+        succeed(await keelson({ folder: root, env: {} }, ["restore", "lab", snapshot, "--yes"]));
+
+        await assert.doesNotReject(request({ path }));
+        for (const port of Object.values(ports)) await untilVersion(port, "1");
+        succeed(await today(["preview", "--expect-no-changes"]));
+      });
+    }
+
+    it("is destroyed", async () => {
+      succeed(await today(["destroy", "--yes"]));
+
+      assert.deepEqual(await localMachines().list(fleet), []);
+    });
+  });
 }
 
 describeLong("A stack of the previous release, on an in-memory API server", () => {
