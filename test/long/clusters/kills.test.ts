@@ -43,17 +43,18 @@ const damages: Readonly<Record<string, () => Promise<unknown>>> = {
   "ControlPlane:certificate renewal": () => onMachine(controlPlane, `rm ${paths.renewalScript}`),
   "ControlPlane:swap": () => onMachine(controlPlane, addSwap),
   "ControlPlane:kubelet running": () => onMachine(controlPlane, "systemctl stop kubelet"),
-  // Without its manifest, the API server cannot come back before the run has reached the phase.
-  "ControlPlane:API ready": () =>
-    onMachine(
-      controlPlane,
-      `mv ${paths.manifests}/kube-apiserver.yaml /root && kill -9 $(pidof kube-apiserver)`,
-    ),
+  // No run removes this rule, so the API server cannot come back before the run has reached the phase.
+  "ControlPlane:API ready": () => onMachine(controlPlane, `nft '${refuseApi}'`),
 };
 /** Undoes the damage that a run does not repair. */
 const repairs: typeof damages = {
-  "ControlPlane:API ready": () => onMachine(controlPlane, `mv /root/kube-apiserver.yaml ${paths.manifests}`),
+  "ControlPlane:API ready": () => onMachine(controlPlane, "nft delete table inet test"),
 };
+const refuseApi = [
+  "add table inet test",
+  "add chain inet test input { type filter hook input priority 0; }",
+  "add rule inet test input tcp dport 6443 reject with tcp reset",
+].join("; ");
 const addSwap = "echo '/swap none swap sw 0 0' >>/etc/fstab";
 /** A Node that registers again has no pod network until its CNI pods are recreated. */
 const deletePods = "-n kube-system delete pods --field-selector spec.nodeName=w1 --force --grace-period=0";
