@@ -6,7 +6,7 @@ import { setTimeout as pause } from "node:timers/promises";
 import { KillableRun } from "../../support/clusters/killable-run.ts";
 import { HaScenario } from "../../support/clusters/ha-scenario.ts";
 import type { TimedRun } from "../../support/clusters/metal-stack.ts";
-import { defaultKubernetes } from "../../../clusters/kubernetes-versions.ts";
+import { defaultKubernetes, newestKubernetes } from "../../../clusters/kubernetes-versions.ts";
 import { skipWithoutLocalMachines } from "../../support/harness/skip.ts";
 import { type Disruptions, watchUpgrade } from "../../support/clusters/upgrade-watch.ts";
 import { skipPreview } from "../../support/engine/skip-preview.ts";
@@ -127,7 +127,7 @@ describe("the upgrade of three control plane hosts and two workers with an app, 
   });
 
   describe("and then its broken hosts", () => {
-    const newest = "1.37.4";
+    const newest = newestKubernetes.at(-1) ?? "";
     const note = "/var/lib/keelson-storage/notes/note";
     const snapshot = "/var/lib/keelson/backups/copied-here";
     const generations: Record<string, number> = {};

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { defaultKubernetes, etcdImageTag } from "../../../clusters/kubernetes-versions.ts";
+import { defaultKubernetes, etcdImageTag, newestKubernetes } from "../../../clusters/kubernetes-versions.ts";
 import { HaFleet } from "../../support/clusters/ha-fleet.ts";
 import { ageKubeletClient, assertKubeletClientRenewed } from "../../support/clusters/kubelet-client.ts";
 import { previousKubernetes } from "../../support/clusters/previous-kubernetes.ts";
@@ -8,7 +8,7 @@ import { skipWithoutLocalMachines } from "../../support/harness/skip.ts";
 const kubectl = "kubectl --kubeconfig /etc/kubernetes/admin.conf";
 const planes = ["cp1", "cp2", "cp3"];
 /** Its kubeadm defaults to a different etcd than keelson runs. */
-const newest = "1.37.4";
+const newest = newestKubernetes.at(-1) ?? "";
 /** The kubeadm of this version puts an administrator group into the API server's client certificate. Later ones do not. */
 const withGroup = "1.35.4";
 
