@@ -158,6 +158,13 @@ for (const restic of [resticArtifact(), oldestRestic])
       sh(volume, "find . -mindepth 1 ! -name .keelson-backup -printf '%p %y %U:%G %m %s %T@ %l\\n' | sort");
     const text = (volume: string): Promise<string> => readFile(join(volume, "file"), "utf8");
 
+    /** Replaces a command with a shell function, because Debian's BusyBox prefers its applets to the PATH. */
+    function overwriteWith(definition: string, volume: string): Promise<CommandResult> {
+      const { restore: container } = containers({}, { overwrite: "one" });
+      const [shell = "", flag = "", script = ""] = at(container, "command") as string[];
+      return run(volume, container, [shell, flag, `${definition}\n${script}`]);
+    }
+
     async function countBackups(volume: string): Promise<number> {
       const repository = `s3:${backup.endpoint as string}/backups/shop/${String(backup.folder)}`;
       const list = await run(volume, containers({}, {}).backup, [
@@ -286,11 +293,9 @@ for (const restic of [resticArtifact(), oldestRestic])
       succeed(await backUp(volume));
       succeed(await restore(volume, { overwrite: "one" }));
       await asApp(volume, "echo b >file");
-      const { restore: container } = containers({}, { overwrite: "one" });
-      const [shell = "", flag = "", script = ""] = at(container, "command") as string[];
 
       for (const reader of ["ls", "cat", "grep", "sed", "find"]) {
-        await run(volume, container, [shell, flag, `${reader}() { return 2; }\n${script}`]);
+        await overwriteWith(`${reader}() { return 2; }`, volume);
 
         assert.equal(await text(volume), "b\n", `with a failing ${reader}`);
       }
@@ -300,14 +305,7 @@ for (const restic of [resticArtifact(), oldestRestic])
       const source = await volumeWith("echo a >file; echo b >other");
       succeed(await backUp(source));
       const target = await volumeWith("echo old >file");
-      // Debian's BusyBox prefers its applets to the PATH, but not to a function.
-      const { restore: container } = containers({}, { overwrite: "one" });
-      const [shell = "", flag = "", script = ""] = at(container, "command") as string[];
-      const interrupted = await run(target, container, [
-        shell,
-        flag,
-        `mv() { command mv "$@"; exit 137; }\n${script}`,
-      ]);
+      const interrupted = await overwriteWith('mv() { command mv "$@"; exit 137; }', target);
       assert.equal(interrupted.exitCode, 137);
 
       assertRefused(await backUp(target), /a restore was interrupted/);
