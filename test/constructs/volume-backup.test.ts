@@ -17,11 +17,7 @@ import { podSecurityViolations } from "../../constructs/checks/rules/pod-securit
 import { render, type Rendering } from "../../constructs/testing/index.ts";
 import { digest } from "../../constructs/values/digest.ts";
 import { at, listAt, type Part } from "../../constructs/values/manifest-fields.ts";
-import {
-  overwriteOnceScript,
-  requireBackupScript,
-  restoreScript,
-} from "../../constructs/workloads/volume-backup/scripts.ts";
+import { requireBackupScript, restoreScript } from "../../constructs/workloads/volume-backup/scripts.ts";
 import { runCommand, succeed } from "../support/harness/command.ts";
 
 const image = "ghcr.io/acme/shop:1.4.2";
@@ -194,9 +190,8 @@ describe("the restore of a Volume", () => {
   });
 
   it("keeps its script, because a change restarts the apps that have it", () => {
-    assert.equal(digest(restoreScript()), "a863c9c3");
-    assert.equal(digest(requireBackupScript()), "4524ebb3");
-    assert.equal(digest(overwriteOnceScript()), "aa208687");
+    assert.equal(digest(restoreScript()), "418b8b76");
+    assert.equal(digest(requireBackupScript()), "44e98552");
   });
 });
 

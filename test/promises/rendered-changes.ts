@@ -18,4 +18,8 @@ export const renderedChanges: readonly { readonly at: RegExp; readonly reason: s
     at: / CustomResourceDefinition \/\w+\.traefik\.io\.\S+(\/version changed| added)$/,
     reason: "Traefik's newer patch adds TLS settings to its servers transports",
   },
+  {
+    at: / \S+\.(initContainers|jobTemplate\S+containers)\.0\.command\.2 changed$/,
+    reason: "The scripts for volumes refuse one that is unreadable. The upgrade notes list the restart",
+  },
 ];

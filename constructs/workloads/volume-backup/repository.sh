@@ -29,11 +29,17 @@ open_volume() {
   fi
 }
 
+# Without the lock, an unreadable record looks empty. So only the lines that lock_volume has read may lead to a change.
+record_lines() {
+  printf '%s\n' "${locked_lines-$(cat $record 2>/dev/null)}"
+}
+
 recorded() {
-  [ ! -e $record ] || sed -n "s/^$1 //p" $record | tail -n 1
+  record_lines | sed -n "s/^$1 //p" | tail -n 1
 }
 
 write_record() {
+  locked_lines=$(printf '%s\n' "$locked_lines" "$@")
   printf '%s\n' "$@" >>$record
   sync $record
 }
@@ -46,7 +52,12 @@ lock_volume() {
     exec 9>>$record
     flock -n 9 || { echo "Waiting for another backup or restore of this volume" && flock 9; }
   done
-  trap '[ -s $record ] || rm -f $record' EXIT
+  # The record exists now. A listing without it has ended at an I/O error, which BusyBox does not report.
+  if ! locked_lines=$(cat $record) || [ -z "$(find . -maxdepth 1 -name $record)" ]; then
+    fail "the volume or its file $record is unreadable, and nothing was changed" \
+      "Check the volume's disk, and the permissions of that file"
+  fi
+  trap '[ -n "$locked_lines" ] || rm -f $record' EXIT
 }
 
 # Empty directories do not count, because the kubelet creates them for a subPath. An unreadable one does.

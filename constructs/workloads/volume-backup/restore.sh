@@ -4,8 +4,9 @@
 
 . ./repository.sh
 
+# A grep that fails prints no count.
 may_overwrite() {
-  [ -n "$OVERWRITE" ] && ! grep -qsxF "overwrote $OVERWRITE" $record
+  [ -n "$OVERWRITE" ] && [ "$(record_lines | grep -cxF "overwrote $OVERWRITE")" = 0 ]
 }
 
 # The state is read last, because another pod records it before the first file appears.

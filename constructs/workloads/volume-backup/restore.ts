@@ -12,7 +12,7 @@ import type { PodField } from "../pod/props.ts";
 import { tmpVolume } from "../pod/scratch.ts";
 import type { VolumeBackupProps, VolumeRestore } from "./props.ts";
 import { asRoot, mountsPath, type Restic, resticContainer, resticOf } from "./restic.ts";
-import { overwriteOnceScript, restoreScript } from "./scripts.ts";
+import { restoreScript } from "./scripts.ts";
 
 /** How one claim is restored. */
 export interface RestorePlan extends Restic, Pick<VolumeRestore, "at" | "overwrite"> {
@@ -63,14 +63,12 @@ export function restoreContainerOf(
   plan: RestorePlan,
 ): { readonly volume: string; readonly container: Container; readonly tmp: Volume } {
   const name = `restore-${volume.length > 51 ? digestOf(volume) : volume}`;
-  const { overwrite = "" } = plan;
-  const script = (overwrite === "" ? "" : overwriteOnceScript()) + restoreScript();
-  const props = resticContainer(plan, script, {
+  const props = resticContainer(plan, restoreScript(), {
     VOLUME: volume,
     POD: plan.pod,
     WHEN_EMPTY: String(plan.whenEmpty),
     AT: plan.at === undefined ? "" : new Date(plan.at).toISOString().slice(0, 19),
-    OVERWRITE: overwrite,
+    OVERWRITE: plan.overwrite ?? "",
   });
   const tmp = tmpVolume({ volume: `tmp-${name}`, container: props }, false);
   const mounts = [

@@ -12,7 +12,3 @@ export function restoreScript(): string {
 export function requireBackupScript(): string {
   return shellFile(import.meta.url, "./require-backup.sh").script();
 }
-
-export function overwriteOnceScript(): string {
-  return shellFile(import.meta.url, "./overwrite-once.sh").script();
-}

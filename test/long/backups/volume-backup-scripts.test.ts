@@ -159,8 +159,8 @@ for (const restic of [resticArtifact(), oldestRestic])
     const text = (volume: string): Promise<string> => readFile(join(volume, "file"), "utf8");
 
     /** Replaces a command with a shell function, because Debian's BusyBox prefers its applets to the PATH. */
-    function overwriteWith(definition: string, volume: string): Promise<CommandResult> {
-      const { restore: container } = containers({}, { overwrite: "one" });
+    function restoreWith(definition: string, volume: string, request: Restore): Promise<CommandResult> {
+      const { restore: container } = containers({}, request);
       const [shell = "", flag = "", script = ""] = at(container, "command") as string[];
       return run(volume, container, [shell, flag, `${definition}\n${script}`]);
     }
@@ -280,7 +280,7 @@ for (const restic of [resticArtifact(), oldestRestic])
       succeed(await restore(volume, { overwrite: "one" }));
       await asApp(volume, "echo b >file; chmod 222 .keelson-backup");
 
-      assertRefused(await restore(volume, { overwrite: "one" }), /the record of its restores is unreadable/);
+      assertRefused(await restore(volume, { overwrite: "one" }), /\.keelson-backup is unreadable/);
       assert.equal(await text(volume), "b\n");
 
       await asApp(volume, "chmod 664 .keelson-backup");
@@ -288,24 +288,38 @@ for (const restic of [resticArtifact(), oldestRestic])
       assert.equal(await text(volume), "b\n");
     });
 
-    it("does not overwrite data again if one read of the volume fails", async () => {
-      const volume = await volumeWith("echo a >file");
-      succeed(await backUp(volume));
-      succeed(await restore(volume, { overwrite: "one" }));
-      await asApp(volume, "echo b >file");
+    for (const request of [{ overwrite: "one" }, {}, "whenEmpty"] as const)
+      it(`keeps newer files whichever reads of the volume fail, with ${JSON.stringify(request)}`, async () => {
+        const source = await volumeWith("echo a >file");
+        succeed(await backUp(source));
+        const restored = await volumeWith();
+        succeed(await restore(restored, request));
+        await asApp(restored, "echo b >file");
+        const unrecorded = await volumeWith("echo b >file");
+        // BusyBox ends a listing silently, and with 0, after an I/O error.
+        const silentListing = "find() { :; }";
+        const faults = ["cat", "grep", "sed", "find"].map((reader) => `${reader}() { return 2; }`);
 
-      for (const reader of ["ls", "cat", "grep", "sed", "find"]) {
-        await overwriteWith(`${reader}() { return 2; }`, volume);
+        for (const fault of [...faults, ...faults.map((each) => `${each}; ${silentListing}`)]) {
+          await restoreWith(fault, restored, request);
 
-        assert.equal(await text(volume), "b\n", `with a failing ${reader}`);
-      }
-    });
+          assert.equal(await text(restored), "b\n", fault);
+        }
+        if (request === "whenEmpty" || !("overwrite" in request)) {
+          assertRefused(await restoreWith(silentListing, unrecorded, request), /is unreadable/);
+          assert.equal(await text(unrecorded), "b\n");
+        }
+        succeed(await restore(restored, request));
+        assert.equal(await text(restored), "b\n");
+      });
 
     it("finishes an interrupted restore before the app starts, and takes no backup until then", async () => {
       const source = await volumeWith("echo a >file; echo b >other");
       succeed(await backUp(source));
       const target = await volumeWith("echo old >file");
-      const interrupted = await overwriteWith('mv() { command mv "$@"; exit 137; }', target);
+      const interrupted = await restoreWith('mv() { command mv "$@"; exit 137; }', target, {
+        overwrite: "one",
+      });
       assert.equal(interrupted.exitCode, 137);
 
       assertRefused(await backUp(target), /a restore was interrupted/);
