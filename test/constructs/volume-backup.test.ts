@@ -190,7 +190,7 @@ describe("the restore of a Volume", () => {
   });
 
   it("keeps its script, because a change restarts the apps that have it", () => {
-    assert.equal(digest(restoreScript()), "418b8b76");
+    assert.equal(digest(restoreScript()), "c54fb586");
     assert.equal(digest(requireBackupScript()), "44e98552");
   });
 });

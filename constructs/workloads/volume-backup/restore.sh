@@ -29,7 +29,6 @@ read_backups() {
 # The old files stay until all new ones are on the disk, so a failed download loses nothing.
 download() {
   check_owners "$chosen"
-  remove $staging
   # Root fails on attributes that it lacks the capabilities to set, such as SELinux labels.
   # The flag exists since 0.18.
   case $(restic restore --help) in
@@ -37,6 +36,7 @@ download() {
   esac
   restic restore --no-lock --target $staging "$@" "$chosen"
   sync -f .
+  may_overwrite || each_entry remove_empty
   write_record "state clearing" "restored $request" ${OVERWRITE:+"overwrote $OVERWRITE"} \
     "inherited $(echo "$backups" | jq -r 'map(.id[:8]) | join(" ")')"
 }
@@ -44,16 +44,35 @@ download() {
 # Each step can be repeated, so the next start finishes what a killed one began.
 replace_files() {
   if [ "$(recorded state)" = clearing ]; then
-    for entry in ./* ./.[!.]* ./..?*; do
-      case ${entry#./} in lost+found | "$record" | "$staging") ;; *) remove "$entry" ;; esac
-    done
+    each_entry remove
     sync -f .
     write_record "state moving"
   fi
   for entry in "$staging"/* "$staging"/.[!.]* "$staging"/..?*; do move_up "$entry"; done
-  remove $staging
+  # This fails if the listing has missed a file.
+  [ ! -e $staging ] || rmdir $staging
   sync -f .
   write_record "state done"
+}
+
+# each_entry COMMAND: runs it for each of the app's files and directories in the volume's root.
+each_entry() {
+  for entry in ./* ./.[!.]* ./..?*; do
+    case ${entry#./} in lost+found | "$record" | "$staging") ;; *) "$1" "$entry" ;; esac
+  done
+}
+
+# A listing can miss files after an I/O error, but rmdir cannot.
+remove_empty() {
+  [ -e "$1" ] || return 0
+  if find "$1" -mindepth 1 -depth -type d -exec rmdir {} \; && rmdir "$1"; then return; fi
+  remove $staging
+  refuse_data
+}
+
+refuse_data() {
+  fail "the volume has data, and nothing was changed" \
+    "To replace the data, set restore.overwrite to a new value, such as today's date. To keep it, remove \`restore\`"
 }
 
 # A directory must be writable to be emptied or moved.
@@ -76,14 +95,13 @@ move_up() {
 
 open_volume restore "$VOLUME"
 request="$location ${AT:-latest}"
-if is_settled; then exit 0; fi
+# Only the lock's read of the record can tell whether a download belongs to an unfinished restore.
+if is_settled && [ ! -e $staging ]; then exit 0; fi
 lock_volume
 if is_half_restored; then replace_files; fi
+remove $staging
 if is_settled; then exit 0; fi
-if has_data && ! may_overwrite; then
-  fail "the volume has data, and nothing was changed" \
-    "To replace the data, set restore.overwrite to a new value, such as today's date. To keep it, remove \`restore\`"
-fi
+if has_data && ! may_overwrite; then refuse_data; fi
 if [ "$WHEN_EMPTY" = true ]; then ensure_repository; fi
 read_backups
 if [ -z "$chosen" ] && [ "$WHEN_EMPTY" = true ]; then

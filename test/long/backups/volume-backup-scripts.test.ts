@@ -20,6 +20,9 @@ import { resticArtifact, resticPackages } from "../../tools/restic-image.ts";
 
 type Restore = NonNullable<VolumeProps["restore"]>;
 
+/** BusyBox ends a listing silently, and with 0, after an I/O error. */
+const silentListing = "find() { :; }";
+
 /** The oldest minor that the guide allows in a user's own image. */
 const oldestRestic: Artifact = {
   name: "restic",
@@ -295,9 +298,6 @@ for (const restic of [resticArtifact(), oldestRestic])
         const restored = await volumeWith();
         succeed(await restore(restored, request));
         await asApp(restored, "echo b >file");
-        const unrecorded = await volumeWith("echo b >file");
-        // BusyBox ends a listing silently, and with 0, after an I/O error.
-        const silentListing = "find() { :; }";
         const faults = ["cat", "grep", "sed", "find"].map((reader) => `${reader}() { return 2; }`);
 
         for (const fault of [...faults, ...faults.map((each) => `${each}; ${silentListing}`)]) {
@@ -305,13 +305,37 @@ for (const restic of [resticArtifact(), oldestRestic])
 
           assert.equal(await text(restored), "b\n", fault);
         }
-        if (request === "whenEmpty" || !("overwrite" in request)) {
-          assertRefused(await restoreWith(silentListing, unrecorded, request), /is unreadable/);
-          assert.equal(await text(unrecorded), "b\n");
-        }
         succeed(await restore(restored, request));
         assert.equal(await text(restored), "b\n");
       });
+
+    it("keeps files that a listing misses in a volume without a record", async () => {
+      succeed(await backUp(await volumeWith("echo a >file")));
+      const silentBelowRoot = 'find() { [ "$2" != -maxdepth ] || command find "$@"; }';
+
+      for (const request of [{}, "whenEmpty"] as const)
+        for (const files of ["echo b >file", "mkdir -p data/sub; echo b >data/sub/file"]) {
+          const volume = await volumeWith(files);
+          const before = await listing(volume);
+
+          assertRefused(await restoreWith(silentListing, volume, request), /is unreadable/);
+          assertRefused(await restoreWith(silentBelowRoot, volume, request), /the volume has data/);
+
+          assert.equal(await listing(volume), before);
+        }
+    });
+
+    it("keeps the download until all of its files are in place", async () => {
+      const source = await volumeWith("echo a >file");
+      succeed(await backUp(source));
+      const target = await volumeWith("mkdir -p empty/sub");
+
+      const skipped = await restoreWith("mv() { :; }", target, "whenEmpty");
+      succeed(await restore(target, "whenEmpty"));
+
+      assert.notEqual(skipped.exitCode, 0);
+      assert.equal(await listing(target), await listing(source));
+    });
 
     it("finishes an interrupted restore before the app starts, and takes no backup until then", async () => {
       const source = await volumeWith("echo a >file; echo b >other");
@@ -323,6 +347,7 @@ for (const restic of [resticArtifact(), oldestRestic])
       assert.equal(interrupted.exitCode, 137);
 
       assertRefused(await backUp(target), /a restore was interrupted/);
+      assertRefused(await restoreWith("cat() { return 1; }", target, "whenEmpty"), /is unreadable/);
       succeed(await restore(target, "whenEmpty"));
 
       assert.equal(await listing(target), await listing(source));
