@@ -5,6 +5,7 @@ import { findSnippets } from "../../../scripts/gates/snippets.ts";
 import { EngineProject } from "../../support/engine/project.ts";
 import { describeLong } from "../../support/harness/long.ts";
 import { ServedCluster } from "../../support/kube/served-cluster.ts";
+import { isShownIn } from "../../support/package/shown-output.ts";
 import { SimulatedNode } from "../../support/simulated-hosts/host.ts";
 import { simulatedProvider } from "../../support/simulated-hosts/provider.ts";
 
@@ -113,9 +114,12 @@ describeLong("A Pulumi program", function () {
     await project.must("prod", up);
     await write(app!.text);
     await project.must("shop", ["stack", "init"]);
+    await project.must("shop", ["config", "set", "infra", "organization/platform/prod"]);
 
-    await project.must("shop", [...up, "--config", "infra=organization/platform/prod"]);
+    const { output } = await project.must("shop", ["preview"]);
+    await project.must("shop", up);
 
+    assert.ok(isShownIn(/^\$ pulumi preview\n([^`]*)/m.exec(guide)![1]!, output), output);
     assert.ok(cluster.objects.has(deployment));
     await project.must("shop", ["destroy", "--yes"]);
     assert.ok(!cluster.objects.has(deployment) && host.isHealthy);
