@@ -65,8 +65,8 @@ export function belowMinimum(
 ): readonly string[] {
   const minimums: Readonly<Record<string, string | undefined>> = { ...minVersions };
   return files.flatMap(({ name, version }) => {
-    const minimum = minimums[name] ?? version;
-    if (compareVersions(version, minimum) >= 0) return [];
+    const minimum = minimums[name];
+    if (minimum === undefined || compareVersions(version, minimum) >= 0) return [];
     return `${name} ${version}, but artifacts.minVersions.${name} is ${minimum}`;
   });
 }
