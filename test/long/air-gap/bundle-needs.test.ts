@@ -86,11 +86,11 @@ describe("What keelson bundle create finds in a program", () => {
   it("is nothing if a cluster has settings that the provider would refuse", async () => {
     const program = `new BareMetalCluster("edge", {
       controlPlane: { hosts: { cp1: { address: "10.0.0.11" } } },
-      hardening: "CIS",
+      timeoutScale: 99,
       oidc: { issuer: "http://id.example.com", clientId: "edge" },
     });`;
 
-    await assert.rejects(needsOf(project(program)), { message: /hardening[^]*oidc\.issuer/ });
+    await assert.rejects(needsOf(project(program)), { message: /^(?=[^]*timeoutScale)(?=[^]*oidc\.issuer)/ });
   });
 
   it("is nothing if the program fails, whose output is shown without the stack's secrets", async () => {
