@@ -1,6 +1,7 @@
 // Builds the package into dist/: a few bundled files, a CommonJS copy of the constructs, and the declarations.
 import { chmodSync, cpSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
+import { yamlParser, yamlParserPath } from "../internal/toolchain/source-build/language-host.ts";
 import { bundleCode } from "./packaging/bundle-constructs.ts";
 import { bundleLibrary, bundleProvider } from "./packaging/bundle-library.ts";
 import type { Files } from "./packaging/bundle.ts";
@@ -30,6 +31,7 @@ cpSync(join(root, "internal/toolchain/modules"), join(dist, "internal/toolchain/
   recursive: true,
 });
 for (const path of productShellFiles(root)) cpSync(join(root, path), join(dist, path));
+cpSync(yamlParserPath(), join(dist, "internal/toolchain/source-build", yamlParser));
 const launcher = join(dist, "stacks/provider/bin/pulumi-resource-keelson");
 cpSync(join(root, "scripts/packaging/provider-launcher.sh"), launcher);
 chmodSync(launcher, 0o755);

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
-import { cp, readdir, readFile, rename, writeFile } from "node:fs/promises";
+import { cp, mkdir, readdir, readFile, rename, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { PulumiRunner } from "../../stacks/pulumi-cli/runner.ts";
@@ -128,6 +128,21 @@ describe("The npm package", function () {
       assert.match(output, /w1: .*join the cluster with kubeadm/);
       assert.match(output, /keelson:index:AppliedSet \S*shop\S* create/);
       assert.match(output, /kubernetes:apps\/v1:Deployment lab\/blog\/Deployment\/blog\/web create/);
+    });
+
+    it("runs a program with the Pulumi that the packaged CLI prepares", async () => {
+      const folder = join(home, "bare");
+      await mkdir(folder);
+      await writeFile(join(folder, "index.js"), "");
+      await writeFile(join(folder, "Pulumi.yaml"), "name: bare\nruntime: nodejs\nmain: index.js\n");
+      const env = { PULUMI_BACKEND_URL: `file://${folder}`, PULUMI_CONFIG_PASSPHRASE: "bare" };
+      const options = { cwd: folder, env: { ...process.env, ...env } };
+      await run((await resolvePulumi()).program, ["stack", "init", "test"], options);
+      const keelson = join(home, "node_modules/keelson/dist/cli/main.js");
+
+      await run(process.execPath, [keelson, "up", "--yes", "--stack", "test"], options);
+
+      assert.match(await readFile(join(folder, ".pulumi/stacks/bare/test.json"), "utf8"), /pulumi:Stack/);
     });
 
     it("renders add-ons as the sources do, with their patches and their placement", async () => {

@@ -1,7 +1,9 @@
+import { existsSync } from "node:fs";
 import { chmod, mkdir, readFile, rename, writeFile } from "node:fs/promises";
 import { randomUUID } from "node:crypto";
 import { createRequire } from "node:module";
 import { dirname, join } from "node:path";
+import { fileURLToPath } from "node:url";
 import { shellFile } from "../../shell/shell-file.ts";
 
 /** The name under which the engine looks for the language host of Node programs. */
@@ -18,11 +20,17 @@ export const builtLanguageHost = `${languageHost}-built`;
 const launcherFile = shellFile(import.meta.url, "./language-host.sh");
 
 /** The folder is shared by all projects and copied into air-gap bundles, so it has a YAML parser of its own. */
-const yamlParser = "js-yaml.cjs";
+export const yamlParser = "js-yaml.cjs";
+
+/** The npm package has a copy beside this module. There, the name "js-yaml" would find Pulumi's version or none. */
+export function yamlParserPath(): string {
+  const copy = fileURLToPath(new URL(yamlParser, import.meta.url));
+  return existsSync(copy) ? copy : createRequire(import.meta.url).resolve("js-yaml");
+}
 
 /** Writes the launcher and its parser, unless they are up to date. */
 export async function writeLauncher(path: string): Promise<void> {
-  const parser = await readFile(createRequire(import.meta.url).resolve("js-yaml"), "utf8");
+  const parser = await readFile(yamlParserPath(), "utf8");
   await writeIfChanged(join(dirname(path), yamlParser), parser, 0o644);
   await writeIfChanged(
     path,
