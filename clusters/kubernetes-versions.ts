@@ -113,9 +113,14 @@ export function minorOf(version: string): string {
   return version.split(".").slice(0, 2).join(".");
 }
 
-/** Orders versions from the oldest to the newest. */
+/** Orders versions from the oldest to the newest. It ignores the suffix of a build, as in `3.6.14-0` or `1.35.4+fips.1`. */
 export function compareVersions(left: string, right: string): number {
-  const [one, other] = [left, right].map((version) => version.split(".").map(Number));
+  const [one, other] = [left, right].map((version) =>
+    version
+      .replace(/[-+].*/, "")
+      .split(".")
+      .map(Number),
+  );
   const at = [0, 1, 2].find((index) => one?.[index] !== other?.[index]) ?? 0;
   return (one?.[at] ?? 0) - (other?.[at] ?? 0);
 }

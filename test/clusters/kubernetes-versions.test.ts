@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import {
+  compareVersions,
   findRelease,
   isBuildable,
   newestKubernetes,
@@ -7,6 +8,19 @@ import {
 } from "../../clusters/kubernetes-versions.ts";
 
 const releases = ["1.34.4", "1.35.4", "1.36.3", "1.37.1"];
+
+describe("the order of versions", () => {
+  it("follows their numbers, whatever suffix an image's tag or a vendor's kubelet adds", () => {
+    const ordered = ["1.9.12", "1.35.4", "1.35.12", "1.36.0", "3.6.14"];
+    const suffixes = ["", "-0", "+fips.1", "-eks-4f2a1c", "-gke.1200"];
+    const all = ordered.flatMap((version, rank) =>
+      suffixes.map((suffix) => [version + suffix, rank] as const),
+    );
+    for (const [one, rank] of all)
+      for (const [other, otherRank] of all)
+        assert.equal(Math.sign(compareVersions(one, other)), Math.sign(rank - otherRank), `${one}, ${other}`);
+  });
+});
 
 describe("the way of a cluster to another version", () => {
   it("leads through every minor, and through no other patch of its own", () => {
