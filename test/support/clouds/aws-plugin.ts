@@ -16,10 +16,12 @@ function kind(
   type: string,
   outputs: readonly string[] = [],
   updates: readonly string[] = [],
+  recomputed: readonly string[] = [],
 ): readonly [string, Kind] {
   const made: Kind = {
     isNamed: true,
     outputs,
+    recomputed,
     updates: ["tags", ...updates],
     create: async (inputs) => {
       const id = String(inputs["name"]);
@@ -44,6 +46,8 @@ serveFakePlugin({
       "ec2/launchTemplate:LaunchTemplate",
       ["latestVersion"],
       ["instanceType", "blockDeviceMappings", "metadataOptions"],
+      // The resource's CustomizeDiff marks it as unknown after any such change.
+      ["latestVersion"],
     ),
     kind("ec2/natGateway:NatGateway"),
     kind("ec2/route:Route", [], ["gatewayId", "natGatewayId"]),

@@ -13,6 +13,8 @@ export interface Kind {
   readonly outputs: readonly string[];
   /** The properties that are updated in place. Any other change replaces the resource. @default [] */
   readonly updates?: readonly string[];
+  /** The outputs that an update computes again, so that its preview does not know them. @default [] */
+  readonly recomputed?: readonly string[];
   create(inputs: Values): Promise<{ readonly id: string; readonly outputs: Values }>;
   update?(id: string, inputs: Values, before: Values): Promise<Values>;
   /** The current state. Undefined if the resource no longer exists. */
@@ -90,7 +92,9 @@ const handlers = {
     const [kind, news] = [kindOf(request.getUrn()), valuesOf(request.getNews())];
     const olds = valuesOf(request.getOlds());
     const response = new messages.UpdateResponse();
-    const outputs = request.getPreview() ? undefined : await kind.update?.(request.getId(), news, olds);
+    const outputs = request.getPreview()
+      ? Object.fromEntries((kind.recomputed ?? []).map((key) => [key, unknown]))
+      : await kind.update?.(request.getId(), news, olds);
     // Computed properties keep their values, even if an input has the same name.
     const kept = Object.fromEntries(
       kind.outputs.flatMap((key) => (key in olds ? [[key, olds[key]]] : [])),
