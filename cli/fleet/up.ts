@@ -3,6 +3,7 @@ import { existsSync } from "node:fs";
 import { rm } from "node:fs/promises";
 import { resolve } from "node:path";
 import type { Offers } from "../../fleet/driver/offer.ts";
+import { refuseFleetOverwrites } from "../rollback/overwrites.ts";
 import { rollBack } from "../../fleet/driver/release.ts";
 import { releaseApps } from "../../fleet/driver/release-apps.ts";
 import type { Releases } from "../../fleet/lock/lock.ts";
@@ -58,7 +59,11 @@ export async function rollback(session: Session): Promise<number> {
   // A rollback must neither delete anything nor wait for that. Without a preview, nothing tells what an update would delete.
   if (failure !== undefined || fleet.pending.some(({ op }) => op === "delete")) fleet.confine();
   const exitCode = await withOutput(args, print, (onEvent) =>
-    rollBack(fleet, app, offers.get(app), { signal, onEvent }),
+    rollBack(fleet, app, offers.get(app), {
+      signal,
+      onEvent,
+      check: (planned) => refuseFleetOverwrites(fleet, planned, signal),
+    }),
   );
   await recordResult(session, offers);
   return exitCode;

@@ -20,6 +20,7 @@ import type { SetState } from "../fleet/pulumi/stack-state.ts";
 import { objectsOfRelease, unlessLost, withSession } from "../stack/release-objects.ts";
 import { printToStderr } from "../stdio.ts";
 import type { RollbackArguments } from "./options.ts";
+import { refuseOverwrites } from "./overwrites.ts";
 
 /** An app on one cluster. */
 export interface Deployment {
@@ -187,7 +188,14 @@ async function planCluster(
   if (release.result === "failed") return obstacle(`release ${number} has never been applied in full there`);
   if (release.release === current.release && isSettled(deployment)) return undefined;
   try {
-    return { ...deployment, release, objects: await objectsOfRelease(set, release, app, signal) };
+    const objects = await objectsOfRelease(set, release, app, signal);
+    await refuseOverwrites({
+      app,
+      cluster,
+      restored: unpackManifests(objects),
+      running: () => objectsOfRelease(set, current, app, signal).then(unpackManifests, unlessLost),
+    });
+    return { ...deployment, release, objects };
   } catch (error) {
     if (!KeelsonError.is(error) || signal.aborted) throw error;
     return { cluster, error };

@@ -7,6 +7,7 @@ import type { KubeObject } from "../../internal/kube/model/object.ts";
 import { allContainers, anyPodTemplateIn } from "../../internal/kube/model/pod-template.ts";
 import { diffObjects, type FieldChange, masked, unknownValue } from "../diff.ts";
 import { ownMetadataPaths } from "../plan/plan.ts";
+import { overwrittenVolumes } from "./overwrites.ts";
 
 /** The change of one object. */
 export interface Difference {
@@ -20,6 +21,8 @@ export interface Difference {
   readonly runs?: boolean;
   /** What it newly opens to clients outside the cluster, such as `node port 30080`. For people to read. @default [] */
   readonly exposes?: readonly string[];
+  /** The volumes whose files its pods replace with a backup. @default [] */
+  readonly overwrites?: readonly string[];
 }
 
 /** Compares two versions of an object. A new ConfigMap or Secret is compared with its predecessor among `dropped`. */
@@ -33,8 +36,10 @@ export function differenceOf(
   const open = new Set(before && entrancesOf(before));
   const exposes = [...new Set(entrancesOf(after))].filter((each) => !open.has(each));
   const holdsSecrets = after.metadata.annotations?.[holdsSecretsAnnotation] !== undefined;
+  const overwrites = overwrittenVolumes(before, after);
   return {
     changes,
+    ...(overwrites.length > 0 && { overwrites }),
     ...(former !== undefined && { replaces: keyOf(former) }),
     ...(restarts(before, after, changes) && { restarts: true }),
     ...(starts(before, after) && { runs: true }),

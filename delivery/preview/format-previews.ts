@@ -51,7 +51,7 @@ export function formatPreviews(all: readonly Preview[], { secrets, limit }: Form
   const omitted = previews.length - fields.size;
   const lines = [
     summaryOf(previews),
-    ...[deletion, restart, run, exposure].flatMap((effect) => previews.flatMap(effect)),
+    ...[deletion, overwrite, restart, run, exposure].flatMap((effect) => previews.flatMap(effect)),
     ...previews.flatMap(describeData),
     ...previews.flatMap(describeNote),
     ...previews.flatMap((preview) => describe(preview, fields.get(preview) ?? [])),
@@ -106,6 +106,12 @@ export function withShownChanges(preview: Preview, secrets: FormatOptions["secre
 
 function deletion({ object, action }: Preview): readonly string[] {
   return action === "pruned" ? [`Deletes ${object}`] : [];
+}
+
+function overwrite({ object, overwrites = [] }: Preview): readonly string[] {
+  return overwrites.map(
+    (volume) => `Replaces the files of volume "${volume}" of ${object} with a backup, once for each label`,
+  );
 }
 
 function restart({ object, restarts, changes }: Preview): readonly string[] {

@@ -66,6 +66,7 @@ async function goForward(
 
 /**
  * Rolls an app back to its previous version, starting with the last wave. `offer` has the clusters' current names.
+ * `check` may refuse a rollback that has not begun.
  *
  * @throws KeelsonError KEELSON_INVALID_INPUT if no rollout is recorded
  */
@@ -73,7 +74,7 @@ export async function rollBack(
   backend: FleetBackend,
   app: string,
   offer: Offer | undefined,
-  options: DriveOptions = {},
+  { check, ...options }: DriveOptions & { readonly check?: (rollback: SavedRollout) => Promise<void> } = {},
 ): Promise<ExitCode> {
   const saved = await lastRollout(backend, app, offer);
   if (saved === undefined) {
@@ -94,6 +95,7 @@ export async function rollBack(
     options.onEvent?.({ type: "ends", app, exitCode: 3, reason });
     return 3;
   }
+  if (saved.phase !== "backward" && saved.phase !== "rolledBack") await check?.(rollback);
   return (await drive(backend, rollback, { ...options, resumed: saved.phase === "backward" })).exitCode;
 }
 

@@ -45,6 +45,17 @@ describe("A comparison of two releases", () => {
       [web({ image: unknownValue })],
       "May restart the pods of apps/Deployment shop/web: image",
     ],
+    "a restore with a new label": [
+      [restoring("first")],
+      [restoring("second")],
+      'Replaces the files of volume "uploads" of apps/Deployment shop/web with a backup, once for each label',
+      "Restarts the pods of apps/Deployment shop/web: env OVERWRITE",
+    ],
+    "a restore that loses its label": [
+      [restoring("first")],
+      [restoring("")],
+      "Restarts the pods of apps/Deployment shop/web: env OVERWRITE",
+    ],
     "more replicas": [[web({})], [web({}, { replicas: 3 })]],
     "a paused Deployment": [[web({})], [web({ image: "web:2" }, { paused: true })]],
     "an unpaused Deployment": [[paused(1)], [web({})], resumed("Deployment")],
@@ -157,6 +168,15 @@ function compare(before: readonly KubeObject[], after: readonly KubeObject[]): r
 function web(container: object, spec: object = {}): KubeObject {
   const containers = [{ name: "web", image: "web:1", env: [{ name: "A", value: "1" }], ...container }];
   return deployment("web", { spec: { template: { spec: { containers } }, ...spec } });
+}
+
+function restoring(label: string): KubeObject {
+  const variables = { VOLUME: "uploads", OVERWRITE: label, RESTIC_CACHE_DIR: "/tmp/restic" };
+  const env = Object.entries(variables).map(([name, value]) => ({ name, value }));
+  return web(
+    {},
+    { template: { spec: { initContainers: [{ name: "restore-uploads", env }], containers: [] } } },
+  );
 }
 
 function object(apiVersion: string, kind: string, spec: object): KubeObject {

@@ -7,10 +7,10 @@ import { describeLong } from "../../support/harness/long.ts";
 const program = `
 import * as pulumi from "@pulumi/pulumi";
 import { canaryWave, rest, waves } from "keelson/clusters";
-import { Job, WebService } from "keelson/constructs";
+import { Job, SecretRef, Volume, WebService, Worker } from "keelson/constructs";
 import { ExistingCluster, lateSecret, Workload } from "keelson/stacks";
 
-const { kubeconfigs, tag, password = "first", set, namespace = "shop", without, lastWave } = JSON.parse(process.env.TEST_INPUT);
+const { kubeconfigs, tag, password = "first", set, namespace = "shop", without, lastWave, restore } = JSON.parse(process.env.TEST_INPUT);
 new Workload("shop", {
   clusters: Object.entries(kubeconfigs)
     .filter(([name]) => name !== without)
@@ -21,6 +21,11 @@ new Workload("shop", {
     const image = "registry.example/web:" + tag;
     new WebService(chart, "web", { image, port: 8080, env: { PASSWORD: lateSecret(pulumi.secret("marker-" + password)) } });
     new Job(chart, "seed", { image, command: ["seed"] });
+    if (restore === undefined) return;
+    const secret = new SecretRef("backups");
+    const from = { url: "s3://backups/shop", folder: "uploads", credentials: secret, password: secret.value("password") };
+    const volume = new Volume(chart, "uploads", { size: "1Gi", restore: { from, user: 1000, ...restore } });
+    new Worker(chart, "files", { image, replicas: 1, user: 1000, volumes: { uploads: { path: "/uploads", volume } } });
   },
 });`;
 
@@ -30,6 +35,8 @@ interface Declared extends FleetProgram {
   readonly namespace?: string;
   /** A cluster that the program leaves out. */
   readonly without?: string;
+  /** Adds a Volume with this `restore`. */
+  readonly restore?: object;
 }
 
 const history = "/api/v1/namespaces/shop/secrets/keelson-shop.history.1";
@@ -149,6 +156,44 @@ describeLong("keelson rollback of an app without waves", function () {
     await run("up --yes", { tag: "7", namespace: "store" }, 0, "- - -");
 
     assert.equal(fleet.tags("shop"), "6 6 6");
+  });
+});
+
+describeLong("A release with restore.overwrite", function () {
+  this.timeout(900_000);
+  let fleet: ServedFleet;
+  const run = userOf(() => fleet, { set: { holdReleases: true } });
+  const restore = { overwrite: "incident 7" };
+  const later = { tag: "4", restore: {} };
+
+  before(async () => {
+    fleet = await ServedFleet.start(program);
+    fleet.breakImages();
+  });
+
+  after(() => fleet.stop());
+
+  it("says in its preview that it replaces files, and is restored while its label is in force", async () => {
+    await run("fleet up", { tag: "1", restore: {} }, 0, "1 1 1");
+    const preview = await run("fleet preview", { tag: "2", restore }, 0, "1 1 1");
+    await run("fleet up", { tag: "2", restore }, 0, "2 2 2");
+    await run("fleet up", { tag: "3", restore }, 0, "3 3 3");
+
+    await run("rollback shop --yes", { tag: "3", restore }, 0, "2 2 2");
+
+    assert.match(
+      preview,
+      /Replaces the files of volume "uploads" of apps\/Deployment shop\/files with a backup/,
+    );
+  });
+
+  it("is not restored afterwards, because a volume that was lost since would lose its files", async () => {
+    await run("fleet up", later, 0, "4 4 4");
+
+    for (const command of ["rollback shop --yes", "fleet rollback shop"])
+      assert.match(await run(command, later, 1, "4 4 4"), /could delete the files of volume "uploads"/);
+
+    await run("rollback shop --to 1 --yes", later, 0, "1 1 1");
   });
 });
 

@@ -135,6 +135,7 @@ export class ServedFleet {
 function settle(object: KubeObject): void {
   if (object.kind === "Job")
     Object.assign(object, { status: { conditions: [{ type: "Complete", status: "True" }] } });
+  if (object.kind === "PersistentVolumeClaim") Object.assign(object, { status: { phase: "Bound" } });
   if (object.kind !== "Deployment") return;
   const { replicas = 1 } = object["spec"] as { replicas?: number };
   const [ready, status, reason] = JSON.stringify(object["spec"]).includes("/web:broken")
