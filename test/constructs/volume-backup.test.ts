@@ -144,6 +144,22 @@ describe("the backup of a Volume", () => {
 });
 
 describe("the restore of a Volume", () => {
+  for (const property of ["credentials", "password"] as const) {
+    it(`replaces the pods when its ${property} Secret changes, which a backup alone does not`, () => {
+      const templates = (more: object): number => {
+        const rendered = ["1", "2"].map((revision) => {
+          const changed = new SecretRef("changed", { revision });
+          const given = { credentials: changed, password: changed.value("password") }[property];
+          const app = withVolume({ backup: { ...backup, [property]: given }, ...more });
+          return JSON.stringify(at(app.get("Deployment"), "spec", "template"));
+        });
+        return new Set(rendered).size;
+      };
+
+      assert.deepEqual([templates({ restore: "whenEmpty" }), templates({})], [2, 1]);
+    });
+  }
+
   it("comes before the sidecars, and can write although the app cannot", () => {
     const pod = podOf(withVolume({ backup, restore: {} }, { readOnly: true }).get("Deployment"));
 

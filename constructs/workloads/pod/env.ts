@@ -44,10 +44,17 @@ export function envSecret(pod: PodProps, { name, labels }: Identity): Secret | u
   return { apiVersion: "v1", kind: "Secret", metadata: { name: secretName(name), labels }, stringData };
 }
 
-/** Returns the pod annotations that trigger a rolling update when a late secret or a source's revision changes. */
-export function digestOf(pod: PodProps): Readonly<Record<string, string>> | undefined {
+/**
+ * Returns the pod annotations that trigger a rolling update when a late secret or a source's revision changes. `added`
+ * are the sources of the containers that keelson adds.
+ */
+export function digestOf(
+  pod: PodProps,
+  added: readonly ConfigSource[],
+): Readonly<Record<string, string>> | undefined {
   const secrets = secretsOf(pod);
-  const revisions = sourcesOf(pod).flatMap(({ source: { objectName, revision } }) =>
+  const sources = [...sourcesOf(pod).map(({ source }) => source), ...added];
+  const revisions = sources.flatMap(({ objectName, revision }) =>
     revision === undefined ? [] : [[`config.keelson.dev/${objectName}`, asString(revision)] as const],
   );
   const isLateSecret = Object.keys(secrets).length > 0;

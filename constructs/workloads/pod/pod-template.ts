@@ -15,7 +15,12 @@ import { lifecycleOf, sleepsOf } from "./lifecycle.ts";
 import { type Ports, probesOf, tcpPortsOf } from "./probes.ts";
 import type { ContainerProps, Env, PodProps, SideContainer, Spread } from "./props.ts";
 import { claimVolumesOf, extraMountsOf, mountsOf, volumeGroup } from "../../storage/mounts.ts";
-import { restoreContainerOf, type RestorePlan, restoresOf } from "../volume-backup/restore.ts";
+import {
+  bucketSecretsOf,
+  restoreContainerOf,
+  type RestorePlan,
+  restoresOf,
+} from "../volume-backup/restore.ts";
 import { nodesOf, spreadOf } from "./scheduling.ts";
 import { numbersOf } from "../../networking/ports.ts";
 import { sameNodeOf } from "../../storage/same-node.ts";
@@ -84,7 +89,12 @@ export function podLabels({ labels }: Identity, { image }: PodProps): Readonly<R
 
 /** Renders the pod template of any workload. It meets the *restricted* Pod Security Standard, unless a `user` may be root. */
 export function podTemplateOf(plan: PodPlan, props: PodProps): PodTemplateSpec {
-  const annotations = { ...plan.annotations, ...textsOf(props.podAnnotations), ...digestOf(props) };
+  const bucketSecrets = restoresOf(props, plan.restore).flatMap(([, each]) => bucketSecretsOf(each));
+  const annotations = {
+    ...plan.annotations,
+    ...textsOf(props.podAnnotations),
+    ...digestOf(props, bucketSecrets),
+  };
   const hasAny = Object.keys(annotations).length > 0;
   return {
     metadata: {

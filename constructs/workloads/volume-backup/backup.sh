@@ -17,7 +17,8 @@ check_history() {
 
 back_up() {
   lock_volume
-  ! is_half_restored || fail "a restore was interrupted" "Deploy the app with \`restore\`, which finishes it"
+  ! is_half_restored || fail "a restore was interrupted" \
+    "Deploy the app with \`restore\`, which finishes it and deletes the files written since"
   id=$(recorded id)
   ensure_repository
   check_history

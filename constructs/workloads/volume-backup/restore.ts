@@ -1,5 +1,6 @@
 // A restore is an init container of the app's own pods, so no engine has to order it, and the app cannot start before it.
 import { pickDefined } from "../../../internal/validation/pick-defined.ts";
+import { type ConfigSource, isConfigSource, isConfigValue } from "../../config/source.ts";
 import type { Draft } from "../../core/draft.ts";
 import type { Identity } from "../../core/identity.ts";
 import type { Container, Volume } from "../../kubernetes/types.ts";
@@ -54,6 +55,11 @@ export function restoresOf(
     const plan = isOwnVolume(volume) ? own : (volume.volume as { [planMark]?: RestorePlan })[planMark];
     return plan === undefined ? [] : [[name, plan] as const];
   });
+}
+
+/** The Secrets that a restore reads. Validation reports those that an incomplete plan lacks. */
+export function bucketSecretsOf({ credentials, password }: RestorePlan): readonly ConfigSource[] {
+  return [credentials, isConfigValue(password) && password.source].filter(isConfigSource);
 }
 
 /** Renders the init container that restores a volume, and the volume behind its /tmp. */
