@@ -25,6 +25,26 @@ describe("A wave whose update fails", () => {
     await assert.rejects(updateThatPrints("", 137), /ended by signal 9/);
   });
 
+  it("starts its reason with the program's output and the errors, and not with notes about resources", async () => {
+    const urnOf = (type: string): string => `urn:pulumi:prod::shop::${type}::shop`;
+    const diagnostics = [
+      { urn: urnOf("keelson:index:Workload"), severity: "info", message: "The volume starts empty" },
+      { urn: urnOf("pulumi:pulumi:Stack"), severity: "info#err", message: "SyntaxError" },
+    ];
+
+    const { failure } = await runForSteps(
+      {
+        stream(_args, onLine) {
+          for (const diagnosticEvent of diagnostics) onLine(JSON.stringify({ diagnosticEvent }));
+          return Promise.resolve({ exitCode: 255, stderr: "" });
+        },
+      },
+      ["up"],
+    );
+
+    assert.equal(failure?.message, 'Cannot run "pulumi up": SyntaxError');
+  });
+
   it("is a failed release if a cluster reported the conflict", async () => {
     assert.match(
       String(await updateThatPrints('error: Cannot apply Service "web": 409 Conflict')),

@@ -5,6 +5,7 @@ import {
   isStackLocked,
   repeatsFailure,
 } from "../../../stacks/pulumi-internals/backend-errors.ts";
+import { parseUrn } from "../../../stacks/pulumi-internals/urn.ts";
 import { readEvent, subjectOf, type UpEvent } from "../../up/events.ts";
 import { setType } from "./stack-state.ts";
 import { showCrash } from "../crashes.ts";
@@ -48,8 +49,9 @@ export async function runForSteps(
   const onMessage = ({ urn, text, severity }: Extract<UpEvent, { type: "message" }>): void => {
     if (severity === "error") errors.push(urn === undefined ? text : `${subjectOf({ urn })}: ${text}`);
     else if (urn?.includes(setType) === true) onSetMessage?.(text, severity);
-    // Pulumi does not mark the output of a program that fails to start as an error, so other messages are kept too.
-    else if (severity !== "warning") others.push(text);
+    // Pulumi does not mark the output of a program that fails to start as an error, so the stack's other messages are kept too.
+    else if (severity !== "warning" && (urn === undefined || parseUrn(urn).type === "pulumi:pulumi:Stack"))
+      others.push(text);
   };
   const { exitCode, stderr } = await pulumi.stream([...args, "--json", "--color=never"], (line) => {
     const step = metadataIn(line);
