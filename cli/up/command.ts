@@ -74,7 +74,7 @@ function requireConfirmable({ yes, json }: UpArguments): void {
   if (yes || (hasTerminal() && !json)) return;
   throw new KeelsonError(
     "KEELSON_INVALID_INPUT",
-    "Cannot update the stack: confirmation needs an interactive terminal and is not possible with --json",
+    `Cannot update the stack: confirmation ${json ? "is not possible with --json" : "needs an interactive terminal"}`,
     { fix: "Review the changes with `pulumi preview`, then run the command again with --yes" },
   );
 }
