@@ -91,7 +91,8 @@ function unpreviewedOperations({ previewed, made }: Steps): readonly string[] {
   return made.filter(isChange).flatMap((step) => {
     const shown = previewed.filter(({ urn }) => urn === step.urn).map(({ op }) => op);
     const isShown = shown.includes(step.op) || (step.op === "update" && shown.includes("replace"));
-    if (isShown || followsFromUnknowns(step, previewed) || recordsNewAccess(step, previewed)) return [];
+    const excuses = [followsFromUnknowns, recordsNewAccess, recordsNewKeys];
+    if (isShown || excuses.some((applies) => applies(step, previewed))) return [];
     return [`${step.op} ${step.urn} (previewed: ${shown.join(", ") || "nothing"})`];
   });
 }
@@ -100,6 +101,13 @@ function unpreviewedOperations({ previewed, made }: Steps): readonly string[] {
 function recordsNewAccess({ op, diffs }: Step, previewed: readonly Step[]): boolean {
   const issuesOne = previewed.some((step) => step.type === "keelson:index:ControlPlane" && isChange(step));
   return issuesOne && op === "update" && isDeepStrictEqual(diffs, ["access"]);
+}
+
+/** A preview logs in with the SSH keys that work. So it cannot show that the preflight check records the rotated ones. */
+function recordsNewKeys({ op, type, diffs }: Step, previewed: readonly Step[]): boolean {
+  const mayRotate = previewed.some((step) => step.type === "keelson:index:FirstBoot" && step.op === "update");
+  const isCheck = type === "keelson:index:ClusterHosts" && op === "update";
+  return mayRotate && isCheck && isDeepStrictEqual(diffs, ["hosts"]);
 }
 
 /** Whether a step depends on outputs that the preview could not know. No deletion is excused by that. */
