@@ -2,6 +2,7 @@ import tab from "@bomb.sh/tab/commander";
 import type { Command } from "commander";
 import manifest from "../package.json" with { type: "json" };
 import { print } from "./stdio.ts";
+import { exitSoon } from "./exit-soon.ts";
 import { addAdopt } from "./adopt/options.ts";
 import { addAutoscale } from "./autoscale/options.ts";
 import { addRecoveryKey, addRestore, addSnapshot } from "./backup/options.ts";
@@ -49,7 +50,10 @@ export function keelson(signal: AbortSignal, onExit: (code: number) => void): Ke
 
   program.commandsGroup("Deploy clusters and apps:");
   addUp(program, async (args) => {
-    onExit(await (await import("./up/command.ts")).runUp(args, signal));
+    const exitCode = await (await import("./up/command.ts")).runUp(args, signal);
+    onExit(exitCode);
+    // The other callers of `runUp` go on afterwards.
+    exitSoon(exitCode);
   });
   addStatus(program, async (args) => {
     onExit(await (await import("./status/command.ts")).runStatus(args, signal));

@@ -2,7 +2,6 @@ import { resolve } from "node:path";
 import { confirm } from "@clack/prompts";
 import { KeelsonError, throwIfAborted } from "../../internal/errors.ts";
 import { progressVariable } from "../../stacks/provider/core/host-events.ts";
-import { exitSoon } from "../exit-soon.ts";
 import { isLive } from "../terminal-text.ts";
 import { preparePulumi } from "../stack/prepare-pulumi.ts";
 import { retryReleases } from "../stack/retry-releases.ts";
@@ -58,9 +57,7 @@ export async function runUp(args: UpArguments, signal: AbortSignal): Promise<num
         ),
       );
     });
-  const exitCode = await (watched.length === 0 ? run() : repeatOnChange(watched, run, signal));
-  exitSoon(exitCode);
-  return exitCode;
+  return watched.length === 0 ? run() : repeatOnChange(watched, run, signal);
 }
 
 /** The apps of `--only`. Undefined for the whole stack. */
