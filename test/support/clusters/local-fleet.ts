@@ -1,5 +1,6 @@
 import * as bootstrap from "../../../bootstrap/index.ts";
 import type { ClusterAccess, Operation, ReachableHost, WorkerRequest } from "../../../bootstrap/index.ts";
+import { declaredLabels } from "../../../bootstrap/networking/services/declared-labels.ts";
 import { defineCluster } from "../../../clusters/define-cluster.ts";
 import type { ClusterSpec } from "../../../clusters/define-cluster.ts";
 import type { Cluster } from "../../../clusters/cluster.ts";
@@ -111,34 +112,29 @@ class Fleet implements LocalFleet {
   async apply(operation: Operation): Promise<void> {
     const { cluster, identity } = this;
     await bootstrap.applyControlPlane(operation, { cluster, identity, hosts: [this.controlPlane] });
-    await bootstrap.applyClusterServices(operation, {
-      cluster,
-      clusterId: identity.clusterId,
-      access: await this.access(),
-    });
+    await bootstrap.applyClusterServices(operation, await this.#servicesRequest());
     await bootstrap.applyWorker(operation, await this.workerRequest());
     if (operation.preview) return;
     // A new Node is Ready before its CNI pod is. Until then, the next run would list a wait for that pod.
     const quiet = { ...operation, onIntent: () => undefined };
-    await bootstrap.applyClusterServices(quiet, {
-      cluster,
-      clusterId: identity.clusterId,
-      access: await this.access(),
-    });
+    await bootstrap.applyClusterServices(quiet, await this.#servicesRequest());
   }
 
   async pending(operation: Operation): Promise<readonly string[]> {
     const { cluster, identity } = this;
     const found = await Promise.all([
       bootstrap.pendingControlPlane(operation, { cluster, identity, hosts: [this.controlPlane] }),
-      bootstrap.pendingClusterServices(operation, {
-        cluster,
-        clusterId: identity.clusterId,
-        access: await this.access(),
-      }),
+      bootstrap.pendingClusterServices(operation, await this.#servicesRequest()),
       bootstrap.pendingWorker(operation, await this.workerRequest()),
     ]);
     return found.flatMap((intents) => intents?.map(({ host, what }) => `${host}: ${what}`) ?? ["silence"]);
+  }
+
+  /** With the labels that `applyCluster` passes, so that a test can go from one to the other without a change. */
+  async #servicesRequest() {
+    const { cluster, identity, controlPlane, worker } = this;
+    const labels = declaredLabels(cluster.controlPlane, [controlPlane, worker]);
+    return { cluster, clusterId: identity.clusterId, access: await this.access(), labels };
   }
 
   async access(): Promise<ClusterAccess> {
