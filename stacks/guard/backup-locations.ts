@@ -2,6 +2,7 @@
 // volume was first backed up, and a volume whose location differs does not start empty. Other pods are left as they are.
 import * as pulumi from "@pulumi/pulumi";
 import { podPartsOf, requireBackupScript, restoreScript } from "../../constructs/restore-guard.ts";
+import { restoreContainersIn, variableOf } from "../../delivery/restore-containers.ts";
 import { at, listAt, numberAt, type Part, textAt } from "../../internal/kube/model/manifest-fields.ts";
 import { keyOf } from "../../internal/kube/model/object-id.ts";
 import type { KubeObject } from "../../internal/kube/model/object.ts";
@@ -110,18 +111,18 @@ interface Restore {
 
 function restoresIn(object: KubeObject): readonly Restore[] {
   return podPartsOf(object).flatMap(({ spec }) =>
-    listAt(spec, "initContainers")
-      .filter((each) => variable(each, "WHEN_EMPTY") === "true" && variable(each, "RESTIC_CACHE_DIR") !== "")
+    restoreContainersIn(spec)
+      .filter((each) => variableOf(each, "WHEN_EMPTY") === "true")
       .map((container) => restoreOf(object, spec, container)),
   );
 }
 
 function restoreOf(object: KubeObject, pod: Part, container: Part): Restore {
   const { name, namespace = "" } = object.metadata;
-  const volume = variable(container, "VOLUME");
+  const volume = variableOf(container, "VOLUME");
   const mounted = listAt(pod, "volumes").find((each) => at(each, "name") === volume);
   const location = ["ENDPOINT", "BUCKET_URL", "FOLDER"]
-    .map((part) => variable(container, part).replaceAll(/^s3:\/\/|\/$/gu, ""))
+    .map((part) => variableOf(container, part).replaceAll(/^s3:\/\/|\/$/gu, ""))
     .join("/");
   return {
     container,
@@ -130,9 +131,4 @@ function restoreOf(object: KubeObject, pod: Part, container: Part): Restore {
     mount: `${keyOf(object)} ${volume}`,
     source: { location, ...(!mounted && { pods: numberAt(object, "spec", "replicas") ?? 1 }) },
   };
-}
-
-function variable(container: Part, name: string): string {
-  const entry = listAt(container, "env").find((each) => each["name"] === name);
-  return textAt(entry, "value");
 }
