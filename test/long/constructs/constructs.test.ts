@@ -283,6 +283,7 @@ describe("Constructs on a real cluster", function () {
         probe: async () => {
           try {
             check(await askNode(port));
+            if (example === "guestbook") await signGuestbook(port);
             return true;
           } catch (error) {
             wrong = String(error);
@@ -291,12 +292,13 @@ describe("Constructs on a real cluster", function () {
         },
         diagnose: () => Promise.resolve(wrong),
       });
-      if (example === "guestbook") {
-        const entries = { address: cluster.address("w2"), port, path: "/entries" };
-        await ask({ ...entries, body: "hello" });
-        assert.match(await ask(entries), /^hello$/m);
-      }
     });
+  }
+
+  async function signGuestbook(port: number): Promise<void> {
+    const entries = { address: cluster.address("w2"), port, path: "/entries" };
+    await ask({ ...entries, body: "hello" });
+    assert.match(await ask(entries), /^hello$/m);
   }
 
   async function watchAvailable(seen: number[], signal: AbortSignal): Promise<void> {
