@@ -206,8 +206,8 @@ describe("the restore of a Volume", () => {
   });
 
   it("keeps its script, because a change restarts the apps that have it", () => {
-    assert.equal(digest(restoreScript()), "c54fb586");
-    assert.equal(digest(requireBackupScript()), "44e98552");
+    assert.equal(digest(restoreScript()), "bc62d6bf");
+    assert.equal(digest(requireBackupScript()), "13ac5d3b");
   });
 });
 

@@ -20,6 +20,7 @@ export const renderedChanges: readonly { readonly at: RegExp; readonly reason: s
   },
   {
     at: /^(examples\/volume-backup\.ts:1|programs\.md:(1828|1857)) .+\.(initContainers|jobTemplate\S+containers)\.0\.command\.2 changed$/,
-    reason: "The scripts for volumes refuse one that is unreadable. The upgrade notes list the restart",
+    reason:
+      "The scripts for volumes refuse one that is unreadable, and swap files by renaming. The upgrade notes list the restart",
   },
 ];

@@ -42,7 +42,7 @@ back_up() {
 
 take_snapshot() {
   result=0
-  for path in lost+found $record $staging "$@"; do echo "$PWD/$path"; done |
+  for path in lost+found $record $staging $replaced "$@"; do echo "$PWD/$path"; done |
     with_messages restic backup --tag keelson --host "$id" --exclude-file /dev/stdin . || result=$?
   [ $result = 3 ] || return $result
   if have_only_vanished; then

@@ -10,6 +10,7 @@ set -o pipefail
 # The volume's own record, in lines of "key value" that are only ever appended. It is not part of any backup.
 record=.keelson-backup
 staging=.keelson-restore
+replaced=.keelson-replaced
 messages=$RESTIC_CACHE_DIR.messages
 
 fail() {
@@ -62,8 +63,8 @@ lock_volume() {
 
 # Empty directories do not count, because the kubelet creates them for a subPath. An unreadable one does.
 has_data() {
-  [ -n "$(find . \( -path ./lost+found -o -path ./$record -o -path ./$staging \) -prune -o ! -type d -print 2>&1 |
-    head -n 1)" ]
+  [ -n "$(find . \( -path ./lost+found -o -path ./$record -o -path ./$staging -o -path ./$replaced \) -prune \
+    -o ! -type d -print 2>&1 | head -n 1)" ]
 }
 
 is_half_restored() {

@@ -35,36 +35,71 @@ download() {
     *--include-xattr*) set -- --include-xattr 'user.*' --include-xattr 'system.posix_acl_*' ;;
   esac
   restic restore --no-lock --target $staging "$@" "$chosen"
+  # A snapshot that keelson did not take may have these names, which belong to the volume.
+  for name in lost+found $record $staging $replaced; do remove "$staging/$name"; done
   sync -f .
+}
+
+# Each attempt has its own, because the app may have created the same names again since the last one.
+create_place_for_old_files() {
+  mkdir -p $replaced
+  aside=$(mktemp -d $replaced/XXXXXX)
+}
+
+# From this record on, the volume is unusable until replace_files has finished.
+begin_replacement() {
   may_overwrite || each_entry remove_empty
+  create_place_for_old_files
+  trap '' TERM
   write_record "state clearing" "restored $request" ${OVERWRITE:+"overwrote $OVERWRITE"} \
     "inherited $(echo "$backups" | jq -r 'map(.id[:8]) | join(" ")')"
 }
 
+resume_replacement() {
+  if [ "$(recorded state)" = clearing ]; then
+    each_entry check_movable
+    create_place_for_old_files
+  fi
+  trap '' TERM
+  replace_files
+}
+
+# Only renames, so that it ends within a deleted pod's grace period: the next pod may have no `restore`.
 # Each step can be repeated, so the next start finishes what a killed one began.
 replace_files() {
   if [ "$(recorded state)" = clearing ]; then
-    each_entry remove
-    sync -f .
+    move_entries . "$aside"
+    sync . "$aside"
     write_record "state moving"
   fi
-  for entry in "$staging"/* "$staging"/.[!.]* "$staging"/..?*; do move_up "$entry"; done
+  move_entries $staging .
   # This fails if the listing has missed a file.
   [ ! -e $staging ] || rmdir $staging
   sync -f .
   write_record "state done"
+  stop_with_pod
+}
+
+# A container's first process ignores SIGTERM unless it has a handler. The shell runs that between two commands.
+stop_with_pod() {
+  trap 'exit 143' TERM
+}
+
+# A pattern without matches expands to itself.
+is_app_entry() {
+  case ${1##*/} in lost+found | "$record" | "$staging" | "$replaced") return 1 ;; esac
+  [ -e "$1" ] || [ -L "$1" ]
 }
 
 # each_entry COMMAND: runs it for each of the app's files and directories in the volume's root.
 each_entry() {
   for entry in ./* ./.[!.]* ./..?*; do
-    case ${entry#./} in lost+found | "$record" | "$staging") ;; *) "$1" "$entry" ;; esac
+    if is_app_entry "$entry"; then "$1" "$entry"; fi
   done
 }
 
 # A listing can miss files after an I/O error, but rmdir cannot.
 remove_empty() {
-  [ -e "$1" ] || return 0
   if find "$1" -mindepth 1 -depth -type d -exec rmdir {} \; && rmdir "$1"; then return; fi
   remove $staging
   refuse_data
@@ -76,6 +111,20 @@ refuse_data() {
 }
 
 # A directory must be writable to be emptied or moved.
+is_read_only_directory() {
+  [ -d "$1" ] && [ ! -L "$1" ] && [ ! -w "$1" ]
+}
+
+# With the sticky bit, only the owner of an entry or of the directory may move it.
+# shellcheck disable=SC3065,SC3067 # BusyBox has -k and -O
+check_movable() {
+  is_read_only_directory "$1" || { [ -k . ] && [ ! -O . ]; } || return 0
+  case $(id -u) in 0 | "$(stat -c %u "$1")") return 0 ;; esac
+  # The container runtime creates an empty directory, as root, for a mount inside the volume.
+  rmdir "$1" 2>/dev/null || fail "\"${1#.}\" belongs to another user, so it cannot be replaced" \
+    "Set \`user\` in restore to \"root\""
+}
+
 remove() {
   if [ -d "$1" ] && [ ! -L "$1" ]; then
     find "$1" -type d -user "$(id -u)" ! -perm -700 -exec chmod u+rwx {} \;
@@ -83,23 +132,41 @@ remove() {
   rm -rf "$1"
 }
 
-move_up() {
-  if [ -d "$1" ] && [ ! -L "$1" ] && [ ! -w "$1" ]; then
-    chmod u+w "$1"
-    mv "$1" .
-    chmod u-w "./${1#*/}"
-  elif [ -e "$1" ] || [ -L "$1" ]; then
-    mv "$1" .
-  fi
+remove_old_files() {
+  remove $replaced || fail "the backup is restored, but some old files in $replaced cannot be deleted" \
+    "Set \`user\` in restore to \"root\", or delete that directory yourself"
 }
 
+# move_entries FROM TO: in batches, because a process for each entry would take minutes in a large directory.
+move_entries() {
+  from=$1 to=$2
+  set --
+  for entry in "$from"/* "$from"/.[!.]* "$from"/..?*; do
+    is_app_entry "$entry" || continue
+    if is_read_only_directory "$entry"; then
+      chmod u+w "$entry"
+      mv "$entry" "$to"
+      chmod u-w "$to/${entry##*/}"
+    else
+      set -- "$@" "$entry"
+    fi
+    if [ $# = 100 ]; then
+      mv "$@" "$to"
+      set --
+    fi
+  done
+  [ $# = 0 ] || mv "$@" "$to"
+}
+
+stop_with_pod
 open_volume restore "$VOLUME"
 request="$location ${AT:-latest}"
 # Only the lock's read of the record can tell whether a download belongs to an unfinished restore.
-if is_settled && [ ! -e $staging ]; then exit 0; fi
+if is_settled && [ ! -e $staging ] && [ ! -e $replaced ]; then exit 0; fi
 lock_volume
-if is_half_restored; then replace_files; fi
+if is_half_restored; then resume_replacement; fi
 remove $staging
+remove_old_files
 if is_settled; then exit 0; fi
 if has_data && ! may_overwrite; then refuse_data; fi
 if [ "$WHEN_EMPTY" = true ]; then ensure_repository; fi
@@ -110,6 +177,9 @@ if [ -z "$chosen" ] && [ "$WHEN_EMPTY" = true ]; then
 fi
 [ -n "$chosen" ] || fail "there is no backup${AT:+ from ${AT}Z or earlier}" \
   "Check the bucket, the credentials, the folder and restore.at. To start without a backup, remove \`restore\`"
+if may_overwrite; then each_entry check_movable; fi
 download
+begin_replacement
 replace_files
 echo "Restored backup $chosen"
+remove_old_files

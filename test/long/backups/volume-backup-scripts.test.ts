@@ -132,7 +132,9 @@ for (const restic of [resticArtifact(), oldestRestic])
       const added = (at(container, "securityContext", "capabilities", "add") ?? []) as string[];
       const capabilities = `--bounding-set=-all${added.map((name) => `,+${name.toLowerCase()}`).join("")}`;
       const user = at(container, "securityContext", "runAsUser") === 0 ? [capabilities] : app;
-      return runCommand("setpriv", [...user, "env", path, ...words], { env, ...(when && { when }) });
+      // A container's command is its first process, for which signals have no default action.
+      const isolated = ["--pid", "--fork", "--mount-proc", "setpriv", ...user, "env", path, ...words];
+      return runCommand("unshare", isolated, { env, ...(when && { when }) });
     }
 
     function containers(
@@ -349,6 +351,64 @@ for (const restic of [resticArtifact(), oldestRestic])
       assertRefused(await backUp(target), /a restore was interrupted/);
       assertRefused(await restoreWith("cat() { return 1; }", target, "whenEmpty"), /is unreadable/);
       succeed(await restore(target, "whenEmpty"));
+
+      assert.equal(await listing(target), await listing(source));
+    });
+
+    it("leaves all old or all new files whenever its pod is deleted", async () => {
+      const source = await volumeWith("mkdir sub; echo a >file; for n in $(seq 150); do echo a >$n; done");
+      succeed(await backUp(source));
+      const outcomes = new Set<"old" | "new">();
+
+      for (const command of ["restic", "sync", "mktemp", "mv", "rmdir"]) {
+        const target = await volumeWith("mkdir sub; echo b >sub/file; echo b >file");
+        const before = await listing(target);
+        // The kubelet's grace period ends with the first deletion, which can take any time.
+        const killed = 'rm() { [ ! -e "$2" ] || { command rm "$@"; exit 137; }; }';
+        const deleted = `${command}() { kill 1; command ${command} "$@"; }; ${killed}`;
+
+        await restoreWith(deleted, target, { overwrite: "one" });
+
+        const left = (await listing(target)).replaceAll(/^\.\/\.keelson-.*\n/gm, "");
+        assert.ok([before, await listing(source)].includes(left), command);
+        outcomes.add(left === before ? "old" : "new");
+        succeed(await restore(target, { overwrite: "one" }));
+        assert.equal(await listing(target), await listing(source));
+      }
+      assert.equal(outcomes.size, 2);
+    });
+
+    it("leaves no volume half empty because of files that it may not delete", async () => {
+      const source = await volumeWith("echo a >file");
+      succeed(await backUp(source));
+      const target = await volumeWith("echo b >file; mkdir sub");
+      await sh(target, "install -d -m 755 theirs; touch theirs/file");
+      const before = await listing(target);
+
+      assertRefused(await restore(target, { overwrite: "one" }), /"\/theirs" belongs to another user/);
+      assert.equal(await listing(target), before);
+
+      await sh(target, "mv theirs sub; chmod +t .; touch sticky");
+      assertRefused(await restore(target, { overwrite: "one" }), /"\/sticky" belongs to another user/);
+
+      await sh(target, "chmod -t .; install -d -m 755 mount-point");
+      assertRefused(await restore(target, { overwrite: "one" }), /is restored, but some old files/);
+      assert.equal(await sh(target, "ls; cat file"), "file\na\n");
+      succeed(await backUp(target));
+
+      succeed(await restore(target, { overwrite: "one" }, { user: "root" }));
+      assert.equal(await listing(target), await listing(source));
+    });
+
+    it("finishes a restore that was killed before it had removed the old files", async () => {
+      const source = await volumeWith("echo a >file");
+      succeed(await backUp(source));
+      const target = await volumeWith("echo b >file; mkdir sub; echo b >sub/file");
+      await restoreWith('mv() { command mv "$@"; exit 137; }', target, { overwrite: "one" });
+      await asApp(target, "mkdir sub; echo c >sub/file");
+      await sh(target, "install -d -m 755 mount-point");
+
+      succeed(await restore(target, { overwrite: "one" }));
 
       assert.equal(await listing(target), await listing(source));
     });
