@@ -1,6 +1,7 @@
 import { KeelsonError, messageOf } from "../../internal/errors.ts";
 import { isJob } from "../../internal/kube/model/job.ts";
-import { describeCommand, keyOf } from "../../internal/kube/model/object-id.ts";
+import { describeCommand, keyOf, kindOf } from "../../internal/kube/model/object-id.ts";
+import { referencesOf } from "../../internal/kube/model/object-references.ts";
 import { type KubeObject, nameOf } from "../../internal/kube/model/object.ts";
 import type { ObjectStatus } from "../../internal/kube/model/readiness-rules.ts";
 import { statusOf } from "../../internal/kube/model/readiness.ts";
@@ -18,8 +19,8 @@ import type { PreparedApply } from "../plan/prepare.ts";
 import type { Step } from "../plan/step.ts";
 
 /**
- * Decides which objects an apply waits for: those that it changes, those that no run has seen ready since their last
- * change, and those that were ready before it, which it must not break. Other ill health is not the release's doing.
+ * Decides which objects an apply waits for: those that it changes or repairs, those that no run has seen ready since their
+ * last change, and those that were ready before it, which it must not break. Other ill health is not the release's doing.
  */
 export class AwaitedObjects implements WaitObserver {
   readonly #session: Session;
@@ -40,12 +41,13 @@ export class AwaitedObjects implements WaitObserver {
     // A restriction that the release deletes may be the cause of any ill health.
     const liftsRestriction = earlyDeletions.some(({ reason }) => reason === "restriction");
     const isLeftOut = (live: KubeObject): boolean => isDegraded(live) && !liftsRestriction;
+    const created = this.#steps.flatMap(({ live, wanted }) => (live === undefined ? [wanted.object] : []));
     const hasChanges = this.#steps.some(isChanged);
     for (const step of this.#steps) {
       const { live, wanted } = step;
       const id = shortId(wanted.key);
       const recorded = seen.record.unverified?.get(id);
-      if (live === undefined || isChanged(step) || isUnrecorded) {
+      if (live === undefined || isChanged(step) || isUnrecorded || isRepairedBy(created, live)) {
         // What has no spec is ready as soon as it exists.
         if ("spec" in wanted.object) this.#unverified.set(id, "changed");
       } else if (recorded === undefined) {
@@ -152,6 +154,15 @@ function isChanged({ live, wanted }: Step): boolean {
 /** A Job has a result instead of health. */
 function isDegraded(live: KubeObject): boolean {
   return !isJob(live) && !isExemptFromWait(live) && statusOf(live).status !== "Current";
+}
+
+/**
+ * Whether an unready object uses a new one, as a workload does its lost claim, which the next pod restores. A failure
+ * from before the run would end the wait at once. A Service holds up no pod, and looks like its `serviceAccountName`.
+ */
+function isRepairedBy(created: readonly KubeObject[], live: KubeObject): boolean {
+  if (!isDegraded(live) || statusOf(live).status === "Failed") return false;
+  return created.filter((each) => kindOf(each) !== "Service").some(referencesOf(live));
 }
 
 /** keelson 0.4 and earlier did not record which objects a failed release had changed. */

@@ -10,7 +10,7 @@ import { partOfLabel } from "../../delivery/inventory/apply-set.ts";
 import { KeelsonError } from "../../internal/errors.ts";
 import type { KubeObject } from "../../internal/kube/model/object.ts";
 import { AppCluster, inventory } from "../support/delivery/app-cluster.ts";
-import { dependent, pod, web } from "../support/delivery/app-objects.ts";
+import { claim, dependent, pod, web } from "../support/delivery/app-objects.ts";
 import {
   annotated,
   configMap,
@@ -220,10 +220,41 @@ describe("A release that waits", () => {
       assert.match(cluster.warnings, /shop\/web: it was not ready before this run/u);
     });
 
+    it("does not take a new Service for their ServiceAccount", async () => {
+      const spec = { serviceAccountName: "web", containers: [{ name: "web", image: "web:1" }] };
+      const user = web("web:1", "web", { template: { metadata: { labels: { app: "web" } }, spec } });
+      await cluster.apply([user], wait);
+      cluster.change(user, { status: { ...crashing, observedGeneration: 2 } });
+      const service = { apiVersion: "v1", kind: "Service", metadata: user.metadata, spec: {} };
+
+      await cluster.apply([user, service], wait);
+
+      assert.match(cluster.warnings, /shop\/web: it was not ready before this run/u);
+    });
+
     it("waits for them if it changes them", async () => {
       await assert.rejects(cluster.apply([web("slow")], wait), timeout);
     });
   });
+
+  for (const [lost, source] of [
+    [claim("data"), { persistentVolumeClaim: { claimName: "data" } }],
+    [configMap("data"), { configMap: { name: "data" } }],
+  ] as const) {
+    it(`waits for unhealthy pods whose lost ${lost.kind} it creates again, also in the next run`, async () => {
+      const spec = { containers: [{ name: "web", image: "web:1" }], volumes: [{ name: "files", ...source }] };
+      const user = web("web:1", "web", { template: { metadata: { labels: { app: "web" } }, spec } });
+      await cluster.apply([user, lost], wait);
+      cluster.erase(lost);
+      cluster.change(user, { status: { ...crashing, observedGeneration: 2 } });
+
+      await assert.rejects(cluster.apply([user, lost], wait), timeout);
+      await assert.rejects(cluster.apply([user, lost], wait), timeout);
+
+      cluster.change(user, { status: rolledOut(2) });
+      await cluster.apply([user, lost], wait);
+    });
+  }
 
   it("waits for pods that an earlier release has not waited for", async () => {
     await cluster.apply([web("slow")]);

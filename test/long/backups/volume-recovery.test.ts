@@ -185,6 +185,17 @@ describe("apps with volume backups that lost all machines and their stack's stat
     succeed(await stack.pulumi(["preview", "--expect-no-changes"], program()));
   });
 
+  it("have a lost claim's files back when the update ends", async () => {
+    await kubectl("-n legacy delete pvc homes --wait=false");
+    await kubectl("-n legacy delete pods --all");
+    await kubectl("-n legacy wait --for=delete pvc/homes --timeout=120s");
+
+    succeed(await stack.pulumi([...up, "--refresh"], program()));
+
+    assert.equal(await kubectl("-n legacy get deploy reader -o jsonpath={.status.readyReplicas}"), "1");
+    assert.deepEqual(await contents(), original);
+  });
+
   it("do not overwrite a volume without consent", async () => {
     await inLedger(1, "echo unsaved >/data/live");
     const at = new Date().toISOString();
