@@ -86,7 +86,7 @@ describeLong("A ClusterRollout, with the real engine and simulated hosts,", func
       /cluster "a": it is unhealthy before the upgrade .*"shop"/,
     );
     await fleet.cluster("a").cp1.setReachable(false);
-    fails(await fleet.up(), /cluster "a": .*(unreachable|reach)/);
+    fails(await fleet.up(), /\(a\):\s+error: .*KEELSON_HOST_UNREACHABLE/);
     assert.deepEqual(fleet.versions, [oldVersion, oldVersion]);
     await fleet.cluster("a").cp1.setReachable(true);
 
