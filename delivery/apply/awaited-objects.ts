@@ -42,12 +42,14 @@ export class AwaitedObjects implements WaitObserver {
     const liftsRestriction = earlyDeletions.some(({ reason }) => reason === "restriction");
     const isLeftOut = (live: KubeObject): boolean => isDegraded(live) && !liftsRestriction;
     const created = this.#steps.flatMap(({ live, wanted }) => (live === undefined ? [wanted.object] : []));
+    const isAffected = (step: Step, live: KubeObject): boolean =>
+      isChanged(step) || isUnrecorded || isRepairedBy(created, live);
     const hasChanges = this.#steps.some(isChanged);
     for (const step of this.#steps) {
       const { live, wanted } = step;
       const id = shortId(wanted.key);
       const recorded = seen.record.unverified?.get(id);
-      if (live === undefined || isChanged(step) || isUnrecorded || isRepairedBy(created, live)) {
+      if (live === undefined || isAffected(step, live)) {
         // What has no spec is ready as soon as it exists.
         if ("spec" in wanted.object) this.#unverified.set(id, "changed");
       } else if (recorded === undefined) {
