@@ -250,6 +250,7 @@ describe("the settings of running hosts", function () {
     );
     fleet.hostSpecs = {};
     assert.deepEqual((await fleet.apply(["cp1"])).intents, [
+      "hostsettings: update the admission policies for nodes: keelson-kubelet-nodes",
       "w1: update Node w1: labels -tier; taints theirs",
     ]);
     const node = await fleet.run(
