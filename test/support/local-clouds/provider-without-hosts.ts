@@ -16,6 +16,8 @@ function withoutHosts(resource: AnyResource): AnyResource {
       address: text(inputs, "connection.address"),
       kubernetes: text(inputs, "cluster.kubernetes") || defaultKubernetes,
       kubeconfig: 'clusters: [{ cluster: { server: "https://127.0.0.1:6443" } }]',
+      // The state has a set's credentials only among its outputs.
+      access: text(inputs, "access"),
       ...{ caCertificate: "ca", facts: {}, pins: {}, services: {}, pending: [] },
     };
     return Object.fromEntries(
