@@ -11,7 +11,7 @@ const otherNode = "cp1";
 /**
  * Tests what root on w1 can do with the credentials that it finds there. It only reviews, and sends dry runs.
  *
- * @param expected credentials from the table in SECURITY.md that the search must find
+ * @param expected credentials from the tables in SECURITY.md that the search must find
  */
 export function describeConfinement(lab: PlatformLab, expected: readonly string[]): void {
   describe("the credentials on a worker", () => {
@@ -30,7 +30,12 @@ export function describeConfinement(lab: PlatformLab, expected: readonly string[
     });
 
     it("may write, and read Secrets, exactly as SECURITY.md says", async () => {
-      const documented = await documentedReach();
+      // A new project has no credential of the second table, so only one that the test expects may be there.
+      const others = Object.entries(await documentedReach("other add-ons"));
+      const documented = {
+        ...(await documentedReach()),
+        ...Object.fromEntries(others.filter(([name]) => expected.includes(name))),
+      };
       const found = new Map<string, Reach>();
       for (const [user, client] of credentials) {
         const name = client === kubelet() ? "kubelet" : user.replace(/^system:serviceaccount:(.+):/, "$1/");
