@@ -172,7 +172,7 @@ export function engineSuite(engine: Engine): void {
         },
       },
     );
-    assert.match(watched.output, /s {2}Done\nWaiting for changes/);
+    assert.match(watched.output, /s {2}Done\n\n(\S+ +http:.*\n)+Waiting for changes/);
     assert.match(watched.output, /LoadedImage west-web: update done/);
   });
 
