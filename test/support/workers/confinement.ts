@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import type { KubeClient } from "../../../internal/kube/client.ts";
 import { textAt } from "../../../internal/kube/model/manifest-fields.ts";
+import { pickDefined } from "../../../internal/validation/pick-defined.ts";
 import type { PlatformLab } from "../platform/platform-lab.ts";
 import { credentialsOf, podsOn, type Worker } from "./credentials.ts";
 import { dangerousWrites, neededWrites, tryWrites } from "./node-writes.ts";
@@ -31,11 +32,8 @@ export function describeConfinement(lab: PlatformLab, expected: readonly string[
 
     it("may write, and read Secrets, exactly as SECURITY.md says", async () => {
       // A new project has no credential of the second table, so only one that the test expects may be there.
-      const others = Object.entries(await documentedReach("other add-ons"));
-      const documented = {
-        ...(await documentedReach()),
-        ...Object.fromEntries(others.filter(([name]) => expected.includes(name))),
-      };
+      const others = pickDefined(await documentedReach("other add-ons"), expected);
+      const documented = { ...(await documentedReach()), ...others };
       const found = new Map<string, Reach>();
       for (const [user, client] of credentials) {
         const name = client === kubelet() ? "kubelet" : user.replace(/^system:serviceaccount:(.+):/, "$1/");
