@@ -18,8 +18,10 @@
 # Sets $now, $uptime, $kernel and $listening, which other sections use too.
 basic_facts() {
   section clock
-  now=$(probe date +%s.%N)
+  # On a busy host, time passes between the two readings. In the other order, that would date each process too
+  # early, and a service that was started right after its files were written would be restarted.
   read -r uptime _ </proc/uptime
+  now=$(probe date +%s.%N)
   echo "$now"
   section uname
   kernel=$(probe uname -rm)
