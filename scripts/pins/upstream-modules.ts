@@ -78,6 +78,8 @@ export const heldPatches: Readonly<Record<string, string>> = {
     "registry.k8s.io gets etcd's images by hand, and 3.6.14 is the last that is known to be there. The later patches' sources name no vulnerability",
   "metrics-server 0.9.2":
     "registry.k8s.io gets its images by hand, and this one is not known to be there. It only updates dependencies",
+  "local-path-provisioner 0.0.39":
+    "It needs Go 1.27.5, so the tests cannot build it, and its image is not known to be published. Its sources name no vulnerability",
   "victoria-logs 1.52.5": "The changelog in this tag lists no release after 1.52.0",
   "azuredisk-csi-driver 1.34.11":
     "Only the release branch's index is known to list this chart, and keelson reads the index of the default branch",
