@@ -17,6 +17,7 @@ import { succeed } from "../../support/harness/command.ts";
 import { defaultKubernetes } from "../../../clusters/kubernetes-versions.ts";
 import { previousKubernetes } from "../../support/clusters/previous-kubernetes.ts";
 import { skipWithoutLocalMachines } from "../../support/harness/skip.ts";
+import { describeFailures, secondsUntilRemoval } from "../../support/platform/failed-requests.ts";
 import { during, eventually, send } from "../../support/platform/gateway-requests.ts";
 
 const servers = ["s1", "s2", "s3"];
@@ -91,18 +92,15 @@ for (const firewall of ["firewalld", "ufw"] as const) {
     async function assertNoRequestFails(work: () => Promise<unknown>): Promise<void> {
       const replies = await during(route("demo.test"), work);
       const slowest = Math.max(...replies.map(({ began, ended }) => ended - began));
-      process.stdout.write(
-        `      ${String(replies.length)} requests, the slowest in ${String(slowest)} ms\n`,
+      const events = await ask("get events -A -o json");
+      console.log(`      ${String(replies.length)} requests, the slowest in ${String(slowest)} ms`);
+      console.log(
+        `      stopping pods got requests for ${secondsUntilRemoval(replies, events).join(", ")} s`,
       );
       assert.ok(replies.length > 100);
-      assert.deepEqual(
-        replies
-          .filter(({ status }) => status !== 200)
-          .map(
-            ({ began, ended, status, text }) =>
-              `${new Date(began).toISOString()} +${String(ended - began)} ms: ${String(status)} ${text}`,
-          ),
-        [],
+      assert.ok(
+        replies.every(({ status }) => status === 200),
+        describeFailures(replies, events),
       );
     }
 
