@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import type { Event } from "../../../internal/kube/model/types/cluster.ts";
 import { runLocal } from "../../../internal/machines/command.ts";
 import type { Settings } from "../../e2e/programs/ha/index.ts";
 import {
@@ -92,7 +93,7 @@ for (const firewall of ["firewalld", "ufw"] as const) {
     async function assertNoRequestFails(work: () => Promise<unknown>): Promise<void> {
       const replies = await during(route("demo.test"), work);
       const slowest = Math.max(...replies.map(({ began, ended }) => ended - began));
-      const events = await ask("get events -A -o json");
+      const { items: events } = JSON.parse(await ask("get events -A -o json")) as { items: Event[] };
       console.log(`      ${String(replies.length)} requests, the slowest in ${String(slowest)} ms`);
       console.log(
         `      stopping pods got requests for ${secondsUntilRemoval(replies, events).join(", ")} s`,

@@ -1,31 +1,21 @@
 // A request that fails once in thousands does not fail again on demand, and the test deletes its cluster.
+import type { Event } from "../../../internal/kube/model/types/cluster.ts";
 import type { Reply } from "./gateway-requests.ts";
-
-interface Event {
-  readonly reason: string;
-  readonly message?: string;
-  readonly lastTimestamp?: string | null;
-  readonly eventTime?: string | null;
-  readonly involvedObject: { readonly name: string };
-}
 
 type Moment = readonly [at: number, what: string];
 
 const aroundMs = 30_000;
 
-/**
- * Describes what happened around each failed request to the demo app. `events` is the output of
- * `kubectl get events -A -o json`.
- */
-export function describeFailures(replies: readonly Reply[], events: string): string {
+/** Describes what happened around each failed request to the demo app. */
+export function describeFailures(replies: readonly Reply[], events: readonly Event[]): string {
   const failed = replies.filter(({ status }) => status !== 200);
   const moments: readonly Moment[] = [
     ...failed.map(({ began, ended, status, text }): Moment => {
       return [began, `A REQUEST FAILED after ${String(ended - began)} ms: ${String(status)} ${text}`];
     }),
     ...[...lastReplies(replies)].map(([pod, at]): Moment => [at, `${pod} got its last request`]),
-    ...itemsOf(events).map((event): Moment => {
-      return [timeOf(event), `${event.involvedObject.name} ${event.reason}: ${event.message ?? ""}`];
+    ...events.map((event): Moment => {
+      return [timeOf(event), `${event.involvedObject.name} ${event.reason ?? ""}: ${event.message ?? ""}`];
     }),
   ];
   return moments
@@ -39,9 +29,9 @@ export function describeFailures(replies: readonly Reply[], events: string): str
  * For how many seconds each stopped pod still got requests after its kubelet had begun to stop it. Requests can fail if
  * that reaches the preStop sleep. Events have whole seconds, so each figure is up to one too high.
  */
-export function secondsUntilRemoval(replies: readonly Reply[], events: string): readonly number[] {
+export function secondsUntilRemoval(replies: readonly Reply[], events: readonly Event[]): readonly number[] {
   const last = lastReplies(replies);
-  return itemsOf(events).flatMap((event) => {
+  return events.flatMap((event) => {
     const at = last.get(event.involvedObject.name);
     const isStop = event.reason === "Killing" && timeOf(event) >= (replies[0]?.began ?? 0);
     return isStop && at !== undefined ? Math.round((at - timeOf(event)) / 1000) : [];
@@ -56,5 +46,4 @@ function lastReplies(replies: readonly Reply[]): ReadonlyMap<string, number> {
   );
 }
 
-const itemsOf = (events: string) => (JSON.parse(events) as { items: readonly Event[] }).items;
 const timeOf = ({ lastTimestamp, eventTime }: Event) => Date.parse(lastTimestamp ?? eventTime ?? "");
