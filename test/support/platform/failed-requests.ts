@@ -28,6 +28,9 @@ export function describeFailures(replies: readonly Reply[], events: readonly Eve
 /**
  * For how many seconds each stopped pod still got requests after its kubelet had begun to stop it. Requests can fail if
  * that reaches the preStop sleep. Events have whole seconds, so each figure is up to one too high.
+ *
+ * Most of that time is Traefik's. Without a default certificate, it generates an RSA key before it applies each change
+ * (`getDefaultCertificate` in its pkg/tls/tlsmanager.go), which takes seconds on a node that is short of CPU.
  */
 export function secondsUntilRemoval(replies: readonly Reply[], events: readonly Event[]): readonly number[] {
   const last = lastReplies(replies);
