@@ -1,6 +1,7 @@
 import { buffer } from "node:stream/consumers";
 import { gzipSync } from "node:zlib";
 import type { KubeApi } from "../../internal/kube/api.ts";
+import { timeOfEvent } from "../../internal/kube/model/event-time.ts";
 import { Event, Secret } from "../../internal/kube/model/kinds.ts";
 import { writeAtomically } from "../../internal/machines/records.ts";
 import { tar } from "../../internal/toolchain/tar.ts";
@@ -47,7 +48,8 @@ export class SupportBundle {
   }
 }
 
-function lineOf({ lastTimestamp, eventTime, metadata, involvedObject, reason, message }: Event): string {
+function lineOf(event: Event): string {
+  const { metadata, involvedObject, reason, message } = event;
   const object = `${metadata.namespace}/${involvedObject.kind}/${involvedObject.name}`;
-  return `${lastTimestamp ?? eventTime ?? ""} ${object} ${reason ?? ""}: ${message ?? ""}`;
+  return `${timeOfEvent(event)} ${object} ${reason ?? ""}: ${message ?? ""}`;
 }

@@ -1,6 +1,7 @@
 import { shorten } from "../validation/shorten.ts";
 import { KubeApi } from "./api.ts";
 import type { BorrowedClient } from "./client.ts";
+import { timeOfEvent } from "./model/event-time.ts";
 import { Event, Pod } from "./model/kinds.ts";
 import { isConditionTrue } from "./model/readiness-conditions.ts";
 import type { ContainerStatus, Probe } from "./model/types/pods.ts";
@@ -96,7 +97,7 @@ export async function lastWarning(
 
 /** Events in the order in which they last occurred. */
 export function oldestFirst(events: readonly Event[]): readonly Event[] {
-  return events.toSorted((left, right) => timeOf(left).localeCompare(timeOf(right)));
+  return events.toSorted((left, right) => timeOfEvent(left).localeCompare(timeOfEvent(right)));
 }
 
 /**
@@ -211,8 +212,4 @@ function describeProbe({ httpGet, tcpSocket, exec }: Probe): string {
 
 function detail(message: string | undefined): string {
   return message === undefined ? "" : ` (${shorten(message.replaceAll(/\s+/g, " ").trim(), 320)})`;
-}
-
-function timeOf({ lastTimestamp, eventTime }: Event): string {
-  return lastTimestamp ?? eventTime ?? "";
 }

@@ -1,4 +1,5 @@
 // A request that fails once in thousands does not fail again on demand, and the test deletes its cluster.
+import { timeOfEvent } from "../../../internal/kube/model/event-time.ts";
 import type { Event } from "../../../internal/kube/model/types/cluster.ts";
 import type { Reply } from "./gateway-requests.ts";
 
@@ -49,4 +50,4 @@ function lastReplies(replies: readonly Reply[]): ReadonlyMap<string, number> {
   );
 }
 
-const timeOf = ({ lastTimestamp, eventTime }: Event) => Date.parse(lastTimestamp ?? eventTime ?? "");
+const timeOf = (event: Event) => Date.parse(timeOfEvent(event));
