@@ -11,6 +11,17 @@ export function printToStderr(line: string): void {
   process.stderr.write(`${printable(line)}\n`);
 }
 
+/** Returns a signal that aborts when the output has lost its reader, as in `keelson logs shop --follow | head`. */
+export function closedOutput(): AbortSignal {
+  const controller = new AbortController();
+  for (const stream of [process.stdout, process.stderr]) {
+    stream.once("error", () => {
+      controller.abort();
+    });
+  }
+  return controller.signal;
+}
+
 /** Whether a command can ask the user a question. */
 export function hasTerminal(): boolean {
   return process.stdin.isTTY && process.stdout.isTTY;

@@ -6,7 +6,7 @@ import { exitSoon } from "../exit-soon.ts";
 import { showJournal } from "../nodes/command.ts";
 import { openStack } from "../stack/open-stack.ts";
 import { withPool } from "../stack/with-pool.ts";
-import { print, printToStderr } from "../stdio.ts";
+import { closedOutput, print, printToStderr } from "../stdio.ts";
 import { chooseSubject, tailOf } from "./choose-subject.ts";
 import { ClusterLogs } from "./cluster-logs.ts";
 import { connectToApp } from "./connect.ts";
@@ -16,14 +16,13 @@ import type { LogsArguments } from "./options.ts";
 export async function runLogs(args: LogsArguments, interrupted: AbortSignal): Promise<number> {
   const stack = await openStack(args, interrupted);
   const apps = chooseSubject(stack, args, printToStderr);
-  if (apps === "host") return showJournal(stack.clusters, args, interrupted);
+  const signal = AbortSignal.any([interrupted, closedOutput()]);
+  if (apps === "host") {
+    await showJournal(stack.clusters, args, signal);
+    if (!args.follow) throwIfAborted(interrupted, "read the logs");
+    return 0;
+  }
   const options = { tailLines: tailOf(args), follow: args.follow, print, note: printToStderr };
-  const pipe = new AbortController();
-  // As in `keelson logs shop --follow | head`.
-  process.stdout.once("error", () => {
-    pipe.abort();
-  });
-  const signal = AbortSignal.any([interrupted, pipe.signal]);
   const limiter = new Limiter(args.follow ? apps.length : 32);
   const results = await withPool((pool) =>
     Promise.all(

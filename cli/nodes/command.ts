@@ -18,16 +18,16 @@ export async function runSsh(args: SshArguments, signal: AbortSignal): Promise<n
   const wanted = args.command.length === 0 ? 'exec "${SHELL:-/bin/sh}" -l' : args.command.join(" ");
   const { clusters } = await openStack(args, signal);
   return withHost(clusters, args.host, async (pool, { connection }) =>
-    attach(await pool.start(connection, wanted, { signal, ...(terminal && { terminal }) })),
+    attach(await pool.start(connection, wanted, { signal, ...(terminal && { terminal }) }), signal),
   );
 }
 
-/** `keelson logs <host>`: prints a host's journal for the given units. */
+/** `keelson logs <host>`: prints a host's journal for the given units, until it ends or the signal aborts. */
 export function showJournal(
   clusters: readonly StackCluster[],
   args: LogsArguments,
   signal: AbortSignal,
-): Promise<number> {
+): Promise<void> {
   const units = (args.units.length === 0 ? defaultUnits : args.units).flatMap((unit) => ["-u", unit]);
   const wanted = line`journalctl --no-pager -n ${args.lines} ${[...units, ...(args.follow ? ["-f"] : [])]}`;
   return withHost(clusters, args.name, async (pool, { name, connection }) => {
@@ -35,18 +35,16 @@ export function showJournal(
       .get(name, connection)
       .run(wanted, { onLine: print, signal })
       .catch((error: unknown) => {
-        // Ctrl-C is the normal way to stop --follow.
-        if (!args.follow || !KeelsonError.is(error) || error.code !== "KEELSON_ABORTED") throw error;
+        if (!KeelsonError.is(error) || error.code !== "KEELSON_ABORTED") throw error;
       });
-    return 0;
   });
 }
 
-async function withHost(
+async function withHost<Result>(
   clusters: readonly StackCluster[],
   wanted: string,
-  work: (pool: SshPool, host: { readonly name: string; readonly connection: Connection }) => Promise<number>,
-): Promise<number> {
+  work: (pool: SshPool, host: { readonly name: string; readonly connection: Connection }) => Promise<Result>,
+): Promise<Result> {
   const { name, connection }: ReachableHost = chooseHost(clusters, wanted);
   if (connection === undefined) {
     throw new KeelsonError(

@@ -1,6 +1,11 @@
+import { once } from "node:events";
 import type { ReadStream, WriteStream } from "node:tty";
-import { KeelsonError } from "../../internal/errors.ts";
+import { KeelsonError, throwIfAborted } from "../../internal/errors.ts";
 import type { StartOptions, TerminalProcess } from "../../internal/ssh/transport.ts";
+import { closedOutput } from "../stdio.ts";
+
+/** A shell's exit code for a process that SIGPIPE has ended. */
+const brokenPipe = 141;
 
 /** The size and type of the user's terminal, or undefined if stdin or stdout is not a terminal. */
 export function terminalOf(
@@ -11,8 +16,13 @@ export function terminalOf(
   return { rows: output.rows, cols: output.columns, term: process.env["TERM"] ?? "xterm" };
 }
 
-/** Connects a remote process to this process's standard streams, and returns its exit code. */
-export async function attach(remote: TerminalProcess): Promise<number> {
+/**
+ * Connects a remote process to this process's standard streams, and returns its exit code. After an interruption, or if
+ * the output loses its reader, it leaves the process, which then gets SIGPIPE at its next write.
+ */
+export async function attach(remote: TerminalProcess, interrupted: AbortSignal): Promise<number> {
+  throwIfAborted(interrupted, "continue the SSH session");
+  const left = once(AbortSignal.any([interrupted, closedOutput()]), "abort").then(() => undefined);
   const { stdin, stdout, stderr } = process;
   const resize = (): void => {
     remote.resize({ rows: stdout.rows, cols: stdout.columns });
@@ -24,7 +34,12 @@ export async function attach(remote: TerminalProcess): Promise<number> {
   remote.stdout.pipe(stdout, { end: false });
   remote.stderr.pipe(stderr, { end: false });
   try {
-    const end = await remote.ended;
+    const end = await Promise.race([remote.ended, left]);
+    if (end === undefined) {
+      remote.abandon();
+      throwIfAborted(interrupted, "continue the SSH session");
+      return brokenPipe;
+    }
     if (end.how === "exited") return end.code;
     if (end.how === "signalled") return 1;
     throw new KeelsonError("KEELSON_HOST_UNREACHABLE", `Cannot continue the SSH session: ${end.cause}`);

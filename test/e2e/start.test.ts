@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { execFile } from "node:child_process";
+import { type ChildProcess, execFile } from "node:child_process";
 import { access, mkdtemp, readFile, rm, stat } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -16,7 +16,13 @@ import { fleetName } from "../../stacks/components/cluster-types/fleet-name.ts";
 import { stateDirectory } from "../../stacks/state/state-folder.ts";
 import { resolve } from "../../internal/toolchain/index.ts";
 import { closedUrl } from "../internal/toolchain/support/file-server.ts";
-import { type CommandResult, interruptOnTerminal, runCommand, succeed } from "../support/harness/command.ts";
+import {
+  type CommandResult,
+  interruptOnTerminal,
+  runCommand,
+  type RunOptions,
+  succeed,
+} from "../support/harness/command.ts";
 import { itLong } from "../support/harness/long.ts";
 import { runScript } from "../support/engine/pulumi-cli.ts";
 import { killTree } from "../support/harness/process-tree.ts";
@@ -140,6 +146,31 @@ describe("npm start and npm run stop", function () {
       delete process.env["KUBECONFIG"];
       await rm(home, { recursive: true });
     }
+  });
+
+  it("ends keelson ssh and logs when their reader has gone, or after a signal", async () => {
+    const cli = (words: string, options: RunOptions = {}): Promise<CommandResult> =>
+      runCommand("bash", ["-o", "pipefail", "-c", `exec sh scripts/with-node.sh cli/main.ts ${words}`], {
+        timeoutSeconds: 120,
+        ...options,
+      });
+    const when = {
+      isDue: (output: string) => output.includes("started"),
+      act: (child: ChildProcess) => void child.kill("SIGTERM"),
+    };
+
+    const ended = await Promise.all([
+      cli("ssh west/w1 yes | head -n 1"),
+      cli("ssh west/w1 'yes >&2' 2>&1 | head -n 1"),
+      cli("logs west/w1 --follow | true"),
+      cli("ssh west/w1 'while echo started; do sleep 1; done'", { when }),
+    ]);
+
+    assert.deepEqual(
+      ended.map(({ exitCode }) => exitCode),
+      [141, 141, 0, 130],
+      ended.map(({ output }) => output).join("\n"),
+    );
   });
 
   it("changes nothing the second time, and neither tries a download nor announces a build", async () => {
