@@ -2,7 +2,7 @@ import { KeelsonError } from "../../internal/errors.ts";
 import { KubeApi } from "../../internal/kube/api.ts";
 import { keyOf } from "../../internal/kube/model/object-id.ts";
 import { type KubeObject, nameOf } from "../../internal/kube/model/object.ts";
-import { lastWarning } from "../../internal/kube/unready-pods.ts";
+import { lastWarningEvent } from "../../internal/kube/unready-pods.ts";
 import type { Session } from "../api/session.ts";
 import { isHook } from "../hooks.ts";
 import type { Inventory } from "../inventory/apply-set.ts";
@@ -87,8 +87,11 @@ export class PodWatch {
     const lines = objects.slice(0, mostWorkloads).map(async (object) => {
       const { name, namespace } = object.metadata;
       const fields = { "involvedObject.kind": object.kind, "involvedObject.name": name };
-      const warning = await lastWarning(api, fields, namespace).catch(ifUnreadable(undefined));
-      return warning === undefined ? [] : [`The last warning about ${nameOf(object)}: ${mask(warning)}`];
+      const event = await lastWarningEvent(api, fields, namespace).catch(ifUnreadable(undefined));
+      if (event?.message === undefined) return [];
+      // Events last for an hour, so this one may be about an earlier problem.
+      const time = typeof event.lastTimestamp === "string" ? `, at ${event.lastTimestamp}` : "";
+      return [`The last warning about ${nameOf(object)}${time}: ${mask(event.message)}`];
     });
     return (await Promise.all(lines)).flat();
   }

@@ -85,14 +85,19 @@ export function isUnready(pod: Pod): boolean {
   return pod.status?.phase !== "Succeeded" && !isConditionTrue(pod, "Ready");
 }
 
-/** The message of the newest warning about the objects that these fields of `involvedObject` select. */
-export async function lastWarning(
+/** The newest warning about the objects that these fields of `involvedObject` select. */
+export async function lastWarningEvent(
   api: KubeApi,
   fields: Readonly<Record<string, string>>,
   namespace?: string,
-): Promise<string | undefined> {
+): Promise<Event | undefined> {
   const selection = { fields: { ...fields, type: "Warning" }, ...(namespace !== undefined && { namespace }) };
-  return oldestFirst(await api.list(Event, selection)).at(-1)?.message;
+  return oldestFirst(await api.list(Event, selection)).at(-1);
+}
+
+/** The message of `lastWarningEvent`. */
+export async function lastWarning(...args: Parameters<typeof lastWarningEvent>): Promise<string | undefined> {
+  return (await lastWarningEvent(...args))?.message;
 }
 
 /** Events in the order in which they last occurred. */

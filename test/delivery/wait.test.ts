@@ -144,14 +144,16 @@ describe("A release that waits", () => {
     assert.ok(cluster.live(old));
   });
 
-  it("quotes the last warning about an object whose pods show no cause", async () => {
+  it("quotes the last warning about an object whose pods show no cause, with its time", async () => {
     const involvedObject = { kind: "Deployment", name: "web" };
-    const event = { type: "Warning", message: "a policy refuses its route", involvedObject };
+    const lastTimestamp = "2026-12-01T10:00:00Z";
+    const event = { type: "Warning", message: "a policy refuses its route", involvedObject, lastTimestamp };
     cluster.add({ apiVersion: "v1", kind: "Event", metadata: { name: "a", namespace: "shop" }, ...event });
 
     await assert.rejects(cluster.apply([web("slow")], wait), {
       ...timeout,
-      message: /\nThe last warning about Deployment shop\/web: a policy refuses its route/u,
+      message:
+        /\nThe last warning about Deployment shop\/web, at 2026-12-01T10:00:00Z: a policy refuses its route/u,
     });
   });
 
