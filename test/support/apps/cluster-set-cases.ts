@@ -24,14 +24,14 @@ export function itServesAcrossClusters({ pulumi, workerOf, kubeconfigOf }: Membe
     const text = await ask({ address: workerOf(cluster), port: ports[client] });
     return dependencyReply(JSON.parse(text) as Answer, "api");
   };
-  const waitForReply = async (cluster: string, wanted: RegExp): Promise<void> => {
+  const waitForReply = (cluster: string, client: keyof typeof ports, wanted: RegExp): Promise<string> => {
     let last = "";
-    await waitFor({
-      what: `the client in ${cluster} to receive ${String(wanted)}`,
+    return waitFor({
+      what: `the client "${client}" in ${cluster} to receive ${String(wanted)}`,
       // The kubelet updates CoreDNS's ConfigMap volume within 90 s, and CoreDNS reloads it every 30 s.
       deadlineMs: 240_000,
       probe: async () => {
-        last = await heard(cluster, "web").catch(String);
+        last = await heard(cluster, client).catch(String);
         return wanted.test(last) ? last : undefined;
       },
       diagnose: () => Promise.resolve(last),
@@ -53,15 +53,18 @@ export function itServesAcrossClusters({ pulumi, workerOf, kubeconfigOf }: Membe
   };
 
   it("responds at its cluster set name, from both clusters", async () => {
-    await waitForReply("two", /^api$/);
-    await waitForReply("one", /^api$/);
+    await waitForReply("two", "web", /^api$/);
+    await waitForReply("one", "web", /^api$/);
 
     assert.deepEqual(await namesAt("two", slices), ["api--orders-one"]);
     assert.deepEqual(await namesAt("one", slices), []);
   });
 
   it("does not respond to workloads that do not declare uses", async () => {
-    for (const cluster of ["two", "one"]) assert.match(await heard(cluster, "other"), /deadline|Timeout/);
+    // Each replica of CoreDNS reloads at its own time, so a lookup can still fail after another one has succeeded.
+    const repliedOrBlocked = /^api$|^Get .*(deadline|Timeout)/;
+    for (const cluster of ["two", "one"])
+      assert.notEqual(await waitForReply(cluster, "other", repliedOrBlocked), "api");
   });
 
   it("has no changes in a second preview", async () => {
@@ -80,6 +83,6 @@ export function itServesAcrossClusters({ pulumi, workerOf, kubeconfigOf }: Membe
     assert.deepEqual(await namesAt("two", services), []);
     // The client keeps its connection alive, and an established connection outlives its Service.
     await inCluster("two", (client) => client.request({ method: "DELETE", path: clientPods }));
-    await waitForReply("two", /no such host/);
+    await waitForReply("two", "web", /no such host/);
   });
 }
