@@ -43,6 +43,8 @@ describe("a worker with its own kernel", function () {
       kernel: "backport",
       beside: stack.machine("cp1"),
       number: 200,
+      // The kubelet, containerd and the pods can use up one emulated CPU, and a new pod then takes minutes to start.
+      cpus: 2,
       files,
     });
     await vm.start();
@@ -54,6 +56,12 @@ describe("a worker with its own kernel", function () {
       controlPlane: { hosts: stack.hosts("cp1") },
       pools: { general: { hosts: { w1: vm.host } } },
     };
+  });
+
+  afterEach(async function () {
+    if (this.currentTest?.state !== "failed") return;
+    console.log(await stack.run("cp1", `${kubectl} events -A 2>&1 | tail -n 30`));
+    console.log(await vm.run("cat /proc/loadavg; ps -eo pcpu,time,args --sort=-time | head | cut -c -150"));
   });
 
   after(async () => {
