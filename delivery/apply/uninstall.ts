@@ -16,6 +16,7 @@ import { prune, type Pruned, type PruneOptions } from "../deletion/prune.ts";
 import { type HookOptions, runHooks } from "./run-hooks.ts";
 import { sendObject } from "../api/send.ts";
 import type { Session } from "../api/session.ts";
+import { isUnreachable } from "../api/unreachable.ts";
 import { skipFix, type Uninstall, uninstalling, type UninstallPlan } from "../plan/uninstall-plan.ts";
 
 /** The members that a set loses. */
@@ -138,8 +139,7 @@ class Removal {
     try {
       await runHooks(this.#session, batch, this.#options);
     } catch (cause) {
-      if (!KeelsonError.is(cause) || ["KEELSON_ABORTED", "KEELSON_API_UNAVAILABLE"].includes(cause.code))
-        throw cause;
+      if (isUnreachable(cause) || !KeelsonError.is(cause) || cause.code === "KEELSON_ABORTED") throw cause;
       throw new KeelsonError(cause.code, cause.message, { fix: `${cause.fix}. ${skipFix(secret)}`, cause });
     }
   }

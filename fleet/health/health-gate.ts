@@ -1,6 +1,7 @@
+import { isUnreachable } from "../../delivery/api/unreachable.ts";
 import { releaseCheck, type ReleaseCheckOptions } from "../../delivery/health/release-check.ts";
 import type { Inventory, TargetCluster } from "../../delivery/index.ts";
-import { KeelsonError, throwIfAborted } from "../../internal/errors.ts";
+import { throwIfAborted } from "../../internal/errors.ts";
 import { pause } from "../../internal/waiting/pause.ts";
 import { probeHttp } from "./http-probe.ts";
 import { PrometheusWatch } from "./prometheus-probe.ts";
@@ -117,7 +118,7 @@ async function withConcurrencyLimit(
 }
 
 function ignoreUnavailable(error: unknown): undefined {
-  if (KeelsonError.is(error) && error.code === "KEELSON_API_UNAVAILABLE") return undefined;
+  if (isUnreachable(error)) return undefined;
   throw error;
 }
 

@@ -170,15 +170,15 @@ describe("The health gate", () => {
     });
   });
 
-  it("reports a cluster as unreachable if it does not respond before the deadline", async () => {
-    const unavailable = new KeelsonError("KEELSON_API_UNAVAILABLE", "Cannot read: no answer");
+  for (const kinds of [["ConfigMap"], ["ConfigMap", "Service"]]) {
+    it(`reports a cluster as unreachable if it stops responding while it lists ${kinds.join(" and ")}`, async () => {
+      const unavailable = (): never => {
+        throw new KeelsonError("KEELSON_API_UNAVAILABLE", "Cannot read: no answer");
+      };
 
-    const verdict = await wait(() => {
-      throw unavailable;
-    }, "digest");
-
-    assert.deepEqual(verdict, { state: "silent" });
-  });
+      assert.deepEqual(await wait(unavailable, "digest", {}, undefined, kinds), { state: "silent" });
+    });
+  }
 
   it("propagates an API error instead of treating a failed list as a result (Argo CD #18480)", async () => {
     const refused = new KeelsonError("KEELSON_API_REFUSED", "Cannot list: forbidden");
@@ -215,13 +215,20 @@ function wait(
   version: string,
   request: Partial<HealthGateRequest> = {},
   onProxy: (path: string) => unknown = () => undefined,
+  kinds: readonly string[] = ["ConfigMap"],
 ): Promise<HealthResult> {
-  const record = { kinds: new Set(["ConfigMap"]), namespaces: new Set(["shop"]), release: "" };
+  const resources = kinds.map((kind) => ({
+    name: `${kind.toLowerCase()}s`,
+    kind,
+    namespaced: true,
+    verbs: ["list"],
+  }));
+  const record = { kinds: new Set(kinds), namespaces: new Set(["shop"]), release: "" };
   const answer = (path: string): unknown => {
     if (path.includes("/secrets/")) return parentObject(inventory, record);
-    if (path === "/api/v1")
-      return { resources: [{ name: "configmaps", kind: "ConfigMap", namespaced: true, verbs: ["list"] }] };
-    if (path.endsWith("/configmaps")) return { kind: "ConfigMapList", items: members() };
+    if (path === "/api/v1") return { resources };
+    const listed = resources.find(({ name }) => path.endsWith(`/${name}`));
+    if (listed) return { kind: `${listed.kind}List`, items: members() };
     if (path.includes("/proxy/")) {
       return onProxy(path) ?? {};
     }
