@@ -1,7 +1,7 @@
-import { once } from "node:events";
 import type { ReadStream, WriteStream } from "node:tty";
 import { KeelsonError, throwIfAborted } from "../../internal/errors.ts";
 import type { StartOptions, TerminalProcess } from "../../internal/ssh/transport.ts";
+import { unlessAborted } from "../../internal/waiting/unless-aborted.ts";
 import { closedOutput } from "../stdio.ts";
 
 /** A shell's exit code for a process that SIGPIPE has ended. */
@@ -21,8 +21,7 @@ export function terminalOf(
  * the output loses its reader, it leaves the process, which then gets SIGPIPE at its next write.
  */
 export async function attach(remote: TerminalProcess, interrupted: AbortSignal): Promise<number> {
-  throwIfAborted(interrupted, "continue the SSH session");
-  const left = once(AbortSignal.any([interrupted, closedOutput()]), "abort").then(() => undefined);
+  const signal = AbortSignal.any([interrupted, closedOutput()]);
   const { stdin, stdout, stderr } = process;
   const resize = (): void => {
     remote.resize({ rows: stdout.rows, cols: stdout.columns });
@@ -34,9 +33,10 @@ export async function attach(remote: TerminalProcess, interrupted: AbortSignal):
   remote.stdout.pipe(stdout, { end: false });
   remote.stderr.pipe(stderr, { end: false });
   try {
-    const end = await Promise.race([remote.ended, left]);
-    if (end === undefined) {
+    const end = await unlessAborted(signal, remote.ended, () => {
       remote.abandon();
+    });
+    if (end === undefined) {
       throwIfAborted(interrupted, "continue the SSH session");
       return brokenPipe;
     }
