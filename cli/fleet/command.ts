@@ -4,7 +4,7 @@ import { factsFile, gatherFacts } from "../../fleet/members/gather-facts.ts";
 import { emptyLock } from "../../fleet/lock/lock.ts";
 import { writeLockFile } from "../../fleet/lock/lock-file.ts";
 import { withCurrentNames } from "../../fleet/store/saved-rollout.ts";
-import { KeelsonError } from "../../internal/errors.ts";
+import { isUnreachable } from "../../internal/kube/unreachable.ts";
 import { withTemporaryFolder } from "../../internal/toolchain/with-temporary-folder.ts";
 import { parallel } from "../../internal/waiting/parallel.ts";
 import type { AppliedSetInputs } from "../../stacks/provider/apps/set-properties.ts";
@@ -76,7 +76,7 @@ async function facts({ fleet, signal }: Session): Promise<number> {
     try {
       return [[name, await fleet.onCluster(inputs, gatherFacts)] as const];
     } catch (error) {
-      if (!KeelsonError.is(error) || error.code !== "KEELSON_API_UNAVAILABLE") throw error;
+      if (!isUnreachable(error)) throw error;
       process.stderr.write(`Skipped cluster "${name}": its API server is unreachable\n`);
       return [];
     }

@@ -1,4 +1,4 @@
-import { isUnreachable } from "../../delivery/api/unreachable.ts";
+import { isUnreachable } from "../../internal/kube/unreachable.ts";
 import { type DeliveryEvent, preview } from "../../delivery/index.ts";
 import { leaving } from "../../delivery/inventory/siblings.ts";
 import { formatPreviews } from "../../delivery/preview/format-previews.ts";

@@ -1,4 +1,4 @@
-import { isUnreachable } from "../../delivery/api/unreachable.ts";
+import { isUnreachable } from "../../internal/kube/unreachable.ts";
 import type { LoggedRelease } from "../../delivery/history/release-log.ts";
 import { KeelsonError, ProblemsError } from "../../internal/errors.ts";
 import { listed } from "../../internal/validation/listed.ts";

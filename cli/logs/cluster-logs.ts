@@ -1,5 +1,5 @@
 import type { Session } from "../../delivery/api/session.ts";
-import { isUnreachable } from "../../delivery/api/unreachable.ts";
+import { isUnreachable } from "../../internal/kube/unreachable.ts";
 import { causeOf, crashOf, statusesOf } from "../../delivery/health/pod-cause.ts";
 import { maskSecretsOf } from "../../delivery/health/pod-log.ts";
 import { KeelsonError } from "../../internal/errors.ts";

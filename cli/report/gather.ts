@@ -6,6 +6,7 @@ import { accessTo } from "../stack/access.ts";
 import { completeBackup } from "../../clusters/settings/backup.ts";
 import type { RolloutState } from "../../fleet/waves/rollout.ts";
 import { KeelsonError } from "../../internal/errors.ts";
+import { isUnreachable } from "../../internal/kube/unreachable.ts";
 import { openReleases, storeReference } from "../../stacks/state/releases.ts";
 import { RolloutRecords } from "../../fleet/store/rollout-records.ts";
 import { StackRollouts } from "../../fleet/store/stack-rollouts.ts";
@@ -51,7 +52,7 @@ async function nodesOf(
       system: status?.nodeInfo?.osImage ?? "",
     }));
   } catch (error) {
-    if (KeelsonError.is(error) && error.code === "KEELSON_API_UNAVAILABLE") return undefined;
+    if (isUnreachable(error)) return undefined;
     throw error;
   } finally {
     client.close();

@@ -1,5 +1,5 @@
 // Joins what the state records of each app with what its clusters show.
-import { isUnreachable } from "../../delivery/api/unreachable.ts";
+import { isUnreachable } from "../../internal/kube/unreachable.ts";
 import { masked } from "../../delivery/diff.ts";
 import { currentRelease, type LoggedRelease } from "../../delivery/history/release-log.ts";
 import { KeelsonError } from "../../internal/errors.ts";

@@ -16,7 +16,7 @@ import { prune, type Pruned, type PruneOptions } from "../deletion/prune.ts";
 import { type HookOptions, runHooks } from "./run-hooks.ts";
 import { sendObject } from "../api/send.ts";
 import type { Session } from "../api/session.ts";
-import { isUnreachable } from "../api/unreachable.ts";
+import { isUnreachable } from "../../internal/kube/unreachable.ts";
 import { skipFix, type Uninstall, uninstalling, type UninstallPlan } from "../plan/uninstall-plan.ts";
 
 /** The members that a set loses. */

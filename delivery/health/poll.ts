@@ -4,7 +4,7 @@ import { waitFor } from "../../internal/waiting/wait.ts";
 import { keyOf } from "../../internal/kube/model/object-id.ts";
 import { type PodReport, PodWatch } from "./pod-watch.ts";
 import { type Session, signalOf } from "../api/session.ts";
-import { isUnreachable } from "../api/unreachable.ts";
+import { isUnreachable } from "../../internal/kube/unreachable.ts";
 
 /** How long a release waits for each of its steps unless `timeoutSeconds` is set. */
 export const defaultTimeoutSeconds = 600;

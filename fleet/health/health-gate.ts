@@ -1,4 +1,4 @@
-import { isUnreachable } from "../../delivery/api/unreachable.ts";
+import { isUnreachable } from "../../internal/kube/unreachable.ts";
 import { releaseCheck, type ReleaseCheckOptions } from "../../delivery/health/release-check.ts";
 import type { Inventory, TargetCluster } from "../../delivery/index.ts";
 import { throwIfAborted } from "../../internal/errors.ts";

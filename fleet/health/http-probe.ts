@@ -1,7 +1,7 @@
 import { KubeApi } from "../../internal/kube/api.ts";
 import type { HttpProbe } from "../waves/probes.ts";
 import type { TargetCluster } from "../../delivery/index.ts";
-import { KeelsonError } from "../../internal/errors.ts";
+import { isUnreachable } from "../../internal/kube/unreachable.ts";
 import { KubeError } from "../../internal/kube/errors.ts";
 
 const probeTimeoutMs = 5000;
@@ -31,5 +31,5 @@ function describeFailure(error: unknown): string | undefined {
   // The API server's explanation, such as a missing endpoint, is shown. The app's own response body is not.
   if (error instanceof KubeError)
     return `returned HTTP ${error.status}${error.reason === "" ? "" : `: ${error.serverMessage}`}`;
-  return KeelsonError.is(error) && error.code === "KEELSON_API_UNAVAILABLE" ? "did not respond" : undefined;
+  return isUnreachable(error) ? "did not respond" : undefined;
 }

@@ -5,6 +5,7 @@ import { queryDefaults } from "../waves/probes.ts";
 import type { PrometheusAddress, PrometheusProbe, PrometheusService } from "../waves/probes.ts";
 import type { TargetCluster } from "../../delivery/index.ts";
 import { KeelsonError } from "../../internal/errors.ts";
+import { isUnreachable } from "../../internal/kube/unreachable.ts";
 import { KubeError } from "../../internal/kube/errors.ts";
 import { evaluateResponse, type Measurement } from "./prometheus-response.ts";
 
@@ -50,7 +51,7 @@ export class PrometheusWatch {
         ? await queryAddress(this.#probe, request)
         : await this.#queryService(this.#probe, request);
     } catch (error) {
-      if (!KeelsonError.is(error) || error.code !== "KEELSON_API_UNAVAILABLE") throw error;
+      if (!isUnreachable(error)) throw error;
       return "the request timed out";
     }
   }

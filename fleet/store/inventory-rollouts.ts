@@ -1,7 +1,7 @@
 // The last rollout of an app without a release store. Its inventories hold copies, which the app's tenants can read, replace
 // and delete. So each copy is encrypted with its set's key, and has a step that the state can show to be outdated.
 import { gunzipSync, gzipSync } from "node:zlib";
-import { isUnreachable } from "../../delivery/api/unreachable.ts";
+import { isUnreachable } from "../../internal/kube/unreachable.ts";
 import { type Inventory, updateManager } from "../../delivery/inventory/apply-set.ts";
 import { Seal } from "../../delivery/store/seal.ts";
 import { KeelsonError } from "../../internal/errors.ts";

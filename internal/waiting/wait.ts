@@ -1,5 +1,6 @@
 import { KeelsonError, messageOf, throwIfAborted } from "../errors.ts";
 import type { ErrorCode } from "../errors.ts";
+import { problemsIn } from "../validation/problems-in.ts";
 import { pause } from "./pause.ts";
 import { scaled, timeoutError } from "./timeout-scale.ts";
 
@@ -120,7 +121,8 @@ async function probeOnce<Value>(
     return { value: await wait.probe(signal), why: "" };
   } catch (error) {
     if (signal.aborted) return { value: undefined, why: "" };
-    if (KeelsonError.is(error) && transient.has(error.code)) return { value: undefined, why: error.message };
+    if (problemsIn(error).every(({ code }) => transient.has(code)))
+      return { value: undefined, why: messageOf(error) };
     throw error;
   }
 }

@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import * as pulumi from "@pulumi/pulumi";
 import { type DeliveryOptions, openSession, type Session } from "../../delivery/api/session.ts";
-import { isGone, isUnreachable } from "../../delivery/api/unreachable.ts";
+import { isGone, isUnreachable } from "../../internal/kube/unreachable.ts";
 import type { Inventory } from "../../delivery/inventory/apply-set.ts";
 import { readAccess, type RecordedAccess } from "../../fleet/store/stack-records.ts";
 import { KeelsonError } from "../../internal/errors.ts";

@@ -1,5 +1,5 @@
 // Which stored app a declared one is, and on which cluster. Each engine's comparison builds on these checks.
-import { isUnreachable } from "../../delivery/api/unreachable.ts";
+import { isUnreachable } from "../../internal/kube/unreachable.ts";
 import type { Problem } from "../../internal/errors.ts";
 import { promiseOf } from "../pulumi-internals/promise-of.ts";
 import { scopeBelow } from "../pulumi-internals/urn.ts";

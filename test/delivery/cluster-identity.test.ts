@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { openSession } from "../../delivery/api/session.ts";
-import { isGone } from "../../delivery/api/unreachable.ts";
+import { isGone } from "../../internal/kube/unreachable.ts";
 import { readClusterUid } from "../../delivery/inventory/live-state.ts";
 import { KeelsonError } from "../../internal/errors.ts";
 import { KubeError } from "../../internal/kube/errors.ts";

@@ -1,4 +1,5 @@
-import { KeelsonError } from "../../../internal/errors.ts";
+import type { KeelsonError } from "../../../internal/errors.ts";
+import { isUnreachable } from "../../../internal/kube/unreachable.ts";
 import { KubeError } from "../../../internal/kube/errors.ts";
 import { openClient } from "../api/cluster-api.ts";
 import type { ClusterAccess, Operation } from "../host/operation.ts";
@@ -94,5 +95,5 @@ async function take(
 /** The API is unreachable, or cannot write because etcd has no quorum or no space. */
 function isApiUnwritable(error: unknown): error is KeelsonError {
   if (error instanceof KubeError) return error.status >= 500;
-  return KeelsonError.is(error) && error.code === "KEELSON_API_UNAVAILABLE";
+  return isUnreachable(error);
 }

@@ -1,5 +1,6 @@
 import type { Cluster } from "../../../clusters/cluster.ts";
 import { KeelsonError } from "../../../internal/errors.ts";
+import { isUnreachable } from "../../../internal/kube/unreachable.ts";
 import { KubeApi } from "../../../internal/kube/api.ts";
 import type { KubeClient } from "../../../internal/kube/client.ts";
 import { Namespace } from "../../../internal/kube/model/kinds.ts";
@@ -27,7 +28,7 @@ export async function warnOfRejectedPods(
   if (running.length === 0 || running.some((file) => isGenerated(file))) return;
   const warnings = await withApi((client) => rejectedPodWarnings(client, signal)).catch((error: unknown) => {
     // This run may be the one that brings the API back.
-    if (!KeelsonError.is(error) || error.code !== "KEELSON_API_UNAVAILABLE") throw error;
+    if (!isUnreachable(error)) throw error;
     return [`cannot tell whether the running pods meet Pod Security: ${error.message}`];
   });
   for (const message of warnings) onWarning?.({ host: name, message });

@@ -1,7 +1,7 @@
 import { mkdir, readdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { connectingMs, forManyClusters } from "../../../delivery/api/connect.ts";
-import { isUnreachable } from "../../../delivery/api/unreachable.ts";
+import { isUnreachable } from "../../../internal/kube/unreachable.ts";
 import type { KubeObject, ReleaseStore, TargetCluster } from "../../../delivery/index.ts";
 import type {
   FleetBackend,

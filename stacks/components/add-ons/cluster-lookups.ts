@@ -1,6 +1,6 @@
 import * as pulumi from "@pulumi/pulumi";
 import { isAdoptedId } from "../../../bootstrap/inspection/facts/adoption.ts";
-import { KeelsonError } from "../../../internal/errors.ts";
+import { isUnreachable } from "../../../internal/kube/unreachable.ts";
 import { KubeApi } from "../../../internal/kube/api.ts";
 import { CustomResourceDefinition, StorageClass } from "../../../internal/kube/model/kinds.ts";
 import { type Annotations, type CrdLookup, ownershipAnnotations } from "../../../platform/crds.ts";
@@ -77,8 +77,7 @@ async function findOrUnknown<Found>(kubeconfig: string, read: Read<Found>): Prom
   try {
     return await find<Found>(kubeconfig, read);
   } catch (error) {
-    const isDown = KeelsonError.is(error) && error.code === "KEELSON_API_UNAVAILABLE";
-    if (!isDown || !pulumi.runtime.isDryRun()) throw error;
+    if (!isUnreachable(error) || !pulumi.runtime.isDryRun()) throw error;
     return pulumi.unknown as Found;
   }
 }

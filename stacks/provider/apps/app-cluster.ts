@@ -1,5 +1,5 @@
 import { openSession, type Session } from "../../../delivery/api/session.ts";
-import { isUnreachable } from "../../../delivery/api/unreachable.ts";
+import { isUnreachable } from "../../../internal/kube/unreachable.ts";
 import { KeelsonError } from "../../../internal/errors.ts";
 import {
   readingOnce,

@@ -1,7 +1,7 @@
 import type { ApplyOptions, ApplyResult, DeliveryEvent } from "../../../delivery/index.ts";
 import type { Session } from "../../../delivery/api/session.ts";
 import { assertOwner, recordedOwner, type StackOwner } from "../../../delivery/inventory/stack-owner.ts";
-import { isUnreachable } from "../../../delivery/api/unreachable.ts";
+import { isUnreachable } from "../../../internal/kube/unreachable.ts";
 import { KeelsonError } from "../../../internal/errors.ts";
 import { pickDefined } from "../../../internal/validation/pick-defined.ts";
 import { findApp, type FoundApp, isRecordedCluster } from "../../state/app-location.ts";

@@ -11,7 +11,7 @@ import { changedKinds } from "../../../delivery/preview/preview.ts";
 import type { ApplyOptions, KubeObject, Preview, TargetCluster } from "../../../delivery/index.ts";
 import { missingPrerequisites } from "../../../delivery/plan/prerequisites.ts";
 import { openSession } from "../../../delivery/api/session.ts";
-import { isUnreachable } from "../../../delivery/api/unreachable.ts";
+import { isUnreachable } from "../../../internal/kube/unreachable.ts";
 import { KeelsonError } from "../../../internal/errors.ts";
 import { clusterKind } from "../../../internal/kube/model/kinds.ts";
 import { valueAt } from "../../../internal/kube/model/fields.ts";

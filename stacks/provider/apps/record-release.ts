@@ -1,7 +1,7 @@
 // Adds each attempt to a set's history: the log to its outputs, and the objects to its cluster.
 import { randomBytes } from "node:crypto";
 import type { Session } from "../../../delivery/api/session.ts";
-import { isUnreachable } from "../../../delivery/api/unreachable.ts";
+import { isUnreachable } from "../../../internal/kube/unreachable.ts";
 import {
   afterAttempt,
   contentOf,

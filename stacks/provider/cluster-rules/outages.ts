@@ -3,6 +3,7 @@ import { isDeepStrictEqual } from "node:util";
 import { needingAllHosts } from "../../../bootstrap/core/host/defer.ts";
 import type { HostWarning, Operation } from "../../../bootstrap/core/host/operation.ts";
 import { KeelsonError } from "../../../internal/errors.ts";
+import { isUnreachable } from "../../../internal/kube/unreachable.ts";
 import { problemsIn } from "../../../internal/validation/problems-in.ts";
 import { KubeError } from "../../../internal/kube/errors.ts";
 import { textAt } from "../../../internal/kube/model/manifest-fields.ts";
@@ -87,7 +88,7 @@ async function whenReachable<Result>(
       operation.onSilence?.(
         "This update changes sshFrom, and hosts are unreachable until then, so the preview cannot list or check their changes",
       );
-    else if (error.code === "KEELSON_API_UNAVAILABLE" && followsControlPlane(inputs))
+    else if (isUnreachable(error) && followsControlPlane(inputs))
       operation.onSilence?.(
         `The preview cannot list or check the changes that need the API, and the update fails unless it repairs the API first: ${error.message}`,
       );

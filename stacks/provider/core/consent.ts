@@ -1,4 +1,4 @@
-import { isGone } from "../../../delivery/api/unreachable.ts";
+import { isGone } from "../../../internal/kube/unreachable.ts";
 import { KeelsonError, messageOf } from "../../../internal/errors.ts";
 import { hasStatus } from "../../../internal/kube/errors.ts";
 import { runEnvironment } from "../../pulumi-internals/workspace.ts";

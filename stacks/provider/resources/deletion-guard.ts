@@ -3,7 +3,7 @@ import type { Inventory } from "../../../delivery/inventory/apply-set.ts";
 import { findAllLive } from "../../../delivery/inventory/live-state.ts";
 import type { Session } from "../../../delivery/api/session.ts";
 import { otherOwner, recordedOwner } from "../../../delivery/inventory/stack-owner.ts";
-import { isUnreachable } from "../../../delivery/api/unreachable.ts";
+import { isUnreachable } from "../../../internal/kube/unreachable.ts";
 import { KeelsonError } from "../../../internal/errors.ts";
 import type { KnownMachine } from "../../../internal/machines/absence.ts";
 import { pickDefined } from "../../../internal/validation/pick-defined.ts";

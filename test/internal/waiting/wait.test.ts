@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { mock } from "node:test";
 import { errorCodes, KeelsonError } from "../../../internal/errors.ts";
+import { parallel } from "../../../internal/waiting/parallel.ts";
 import { withTimeoutScale } from "../../../internal/waiting/timeout-scale.ts";
 import { waitFor } from "../../../internal/waiting/wait.ts";
 
@@ -36,6 +37,22 @@ describe("waitFor", () => {
       return tries === 1 ? Promise.reject(unreachable) : Promise.resolve("up");
     };
     assert.equal(await waitFor({ what: "cp1", deadlineMs: 60_000, probe }), "up");
+  });
+
+  it("takes the combined error of parallel requests for not yet, unless one of them is final", async () => {
+    const rejected = new KeelsonError("KEELSON_HOST_AUTH_FAILED", "Cannot log in");
+    const waitAfter = (errors: KeelsonError[]) => {
+      const probe = async () => {
+        await parallel(errors.splice(0), { what: "read", where: () => "cp1" }, (error) =>
+          Promise.reject(error),
+        );
+        return "up";
+      };
+      return waitFor({ what: "cp1", deadlineMs: 60_000, probe });
+    };
+
+    assert.equal(await waitAfter([unreachable, unreachable]), "up");
+    await assert.rejects(waitAfter([unreachable, rejected]), { code: "KEELSON_PROBLEMS" });
   });
 
   it("fails at once on an error that waiting cannot fix", async () => {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { type DeliveryEvent, readHealth, remove } from "../../../delivery/index.ts";
-import { isUnreachable } from "../../../delivery/api/unreachable.ts";
+import { isUnreachable } from "../../../internal/kube/unreachable.ts";
 import { KeelsonError } from "../../../internal/errors.ts";
 import type { KubeObject } from "../../../internal/kube/model/object.ts";
 import type { DeliveredApp } from "../../support/delivery/delivered-app.ts";

@@ -3,7 +3,7 @@ import { isDeepStrictEqual } from "node:util";
 import * as pulumi from "@pulumi/pulumi";
 import type { OpenChart, OpenField } from "../../../../constructs/manifests/helm/engine.ts";
 import { isSameJson } from "../../../../constructs/values/json.ts";
-import { isUnreachable } from "../../../../delivery/api/unreachable.ts";
+import { isUnreachable } from "../../../../internal/kube/unreachable.ts";
 import { KeelsonError } from "../../../../internal/errors.ts";
 import { stableJson } from "../../../../internal/validation/stable-json.ts";
 import type { Cluster } from "../../../cluster/cluster.ts";

@@ -1,6 +1,6 @@
 import * as pulumi from "@pulumi/pulumi";
 import type { Session } from "../../../../delivery/api/session.ts";
-import { isUnreachable } from "../../../../delivery/api/unreachable.ts";
+import { isUnreachable } from "../../../../internal/kube/unreachable.ts";
 import { partOfLabel, setId } from "../../../../delivery/inventory/apply-set.ts";
 import { listsObject } from "../../../../delivery/inventory/listed-objects.ts";
 import { findAllLive } from "../../../../delivery/inventory/live-state.ts";

@@ -1,5 +1,5 @@
 // How a program learns the last rollout of an app.
-import { isUnreachable } from "../../../../delivery/api/unreachable.ts";
+import { isUnreachable } from "../../../../internal/kube/unreachable.ts";
 import type { FleetLock } from "../../../../fleet/lock/lock.ts";
 import { readRolloutCopy } from "../../../../fleet/store/inventory-rollouts.ts";
 import { RolloutRecords } from "../../../../fleet/store/rollout-records.ts";

@@ -3,11 +3,15 @@ import { parseFacts } from "../../../../bootstrap/inspection/facts/parse.ts";
 import { factsScript } from "../../../../bootstrap/inspection/facts/script.ts";
 import { expandCluster, expandHost } from "../../../../bootstrap/security/hardening/expand.ts";
 import { fileModes, modesRequest } from "../../../../bootstrap/security/hardening/file-modes.ts";
+import { warnOfRejectedPods } from "../../../../bootstrap/security/hardening/rejected-pods.ts";
+import type { HostWarning, Operation } from "../../../../bootstrap/core/host/operation.ts";
 import { paths } from "../../../../bootstrap/core/host/paths.ts";
 import { kubelet } from "../../../../bootstrap/phases/runtime/kubelet.ts";
 import type { Cluster } from "../../../../clusters/cluster.ts";
 import { defineCluster } from "../../../../clusters/define-cluster.ts";
 import type { ComponentSettings } from "../../../../clusters/settings/control-plane.ts";
+import { KeelsonError } from "../../../../internal/errors.ts";
+import type { KubeClient } from "../../../../internal/kube/client.ts";
 import { controlPlaneProblems } from "../../../support/clusters/setting-problems.ts";
 import { blankView, cluster, clusterHost, viewOf } from "../../../support/bootstrap/bootstrap.ts";
 import { SimulatedHost } from "../../../support/bootstrap/simulated-host.ts";
@@ -30,6 +34,23 @@ describe("hardening", () => {
     assert.deepEqual(expandHost(host, cluster), host);
     assert.deepEqual(modesRequest(cluster, "controlPlane"), {});
     assert.deepEqual(fileModes.plan(blankView("worker")), []);
+  });
+
+  it("only warns if the API stops responding while it checks the pods of several namespaces", async () => {
+    const items = ["shop", "blog"].map((name) => ({ metadata: { name } }));
+    const request = ({ method = "GET" }) =>
+      method === "GET"
+        ? Promise.resolve({ items })
+        : Promise.reject(new KeelsonError("KEELSON_API_UNAVAILABLE", "Cannot patch: no answer"));
+    const warnings: string[] = [];
+    const onWarning = ({ message }: HostWarning) => warnings.push(message);
+    const operation = { signal: new AbortController().signal, onWarning } as unknown as Operation;
+
+    await warnOfRejectedPods(operation, hardened, [undefined], (ask) =>
+      ask({ request } as unknown as KubeClient),
+    );
+
+    assert.match(warnings.join(), /^cannot tell whether the running pods meet Pod Security: .*2 problems/);
   });
 
   it("expands into settings that a program could have written, with files that only root reads", () => {

@@ -1,8 +1,8 @@
-import type { KeelsonError } from "../../internal/errors.ts";
-import { problemsIn } from "../../internal/validation/problems-in.ts";
-import { isOtherServer } from "../../internal/kube/tls-errors.ts";
+import type { KeelsonError } from "../errors.ts";
+import { problemsIn } from "../validation/problems-in.ts";
+import { isOtherServer } from "./tls-errors.ts";
 
-/** Whether an operation failed only because the cluster is unreachable. */
+/** Whether an operation failed only because the cluster is unreachable. Parallel requests fail with a combined error. */
 export function isUnreachable(error: unknown): error is KeelsonError {
   return problemsIn(error).every(({ code }) => code === "KEELSON_API_UNAVAILABLE");
 }
