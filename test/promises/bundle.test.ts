@@ -11,8 +11,11 @@ import { useFileTrees } from "../support/harness/file-tree.ts";
 import first from "./0.3.0/bundle.json" with { type: "json" };
 import second from "./0.4.0/bundle.json" with { type: "json" };
 import third from "./0.5.0/bundle.json" with { type: "json" };
+import fourth from "./0.6.0/bundle.json" with { type: "json" };
 
-for (const [version, recorded] of Object.entries({ "0.3.0": first, "0.4.0": second, "0.5.0": third })) {
+const bundles = { "0.3.0": first, "0.4.0": second, "0.5.0": third, "0.6.0": fourth };
+
+for (const [version, recorded] of Object.entries(bundles)) {
   describe(`an air-gap bundle that ${version} created`, () => {
     const tree = useFileTrees();
 

@@ -61,7 +61,7 @@ describe("the cloud examples", () => {
     pulumi.runtime.setAllConfig({});
   });
 
-  for (const version of ["0.2.0", "0.3.0", "0.4.0", "0.5.0"]) {
+  for (const version of ["0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0"]) {
     for (const cloud of ["hetzner", "openstack", "aws", "gcp", "azure", "eks", "gke", "aks"]) {
       it(`of ${version} declare their cluster and app: ${cloud}`, async () => {
         pulumi.runtime.setAllConfig({

@@ -26,7 +26,7 @@ describe("the command line of 0.1.0", () => {
   }
 });
 
-for (const version of ["0.2.0", "0.3.0", "0.4.0", "0.5.0"]) {
+for (const version of ["0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0"]) {
   const text = readFileSync(join(import.meta.dirname, version, "commands.json"), "utf8");
 
   describe(`the command line of ${version}`, () => {
