@@ -6,6 +6,7 @@ export const earlyReleases: Readonly<Record<string, string>> = {
   "0.4.0": "479e0aa9b303d27325b4a3e4625710d640f85d9b",
   "0.4.1": "276f072c7ff6fb69e530470a3becfdf1ee5af0bf",
   "0.5.0": "3f16eac81c6e654df134c1f8e8948345740c6acf",
+  "0.6.0": "a5854e5817b6a2de649133aea9ac390982a9d877",
 };
 
 /** The commit of an earlier release. A clone may have no tags. */
