@@ -1,5 +1,4 @@
-import { messageOf } from "../../../internal/errors.ts";
-import { problemsIn } from "../../../internal/validation/problems-in.ts";
+import { isUnreachable } from "../../../internal/kube/unreachable.ts";
 import type { Operation } from "../host/operation.ts";
 
 /**
@@ -11,6 +10,6 @@ export function tolerateOutageInPreview(
   { preview, onSilence }: Pick<Operation, "preview" | "onSilence">,
   error: unknown,
 ): void {
-  if (!preview || problemsIn(error).some(({ code }) => code !== "KEELSON_API_UNAVAILABLE")) throw error;
-  onSilence?.(messageOf(error));
+  if (!preview || !isUnreachable(error)) throw error;
+  onSilence?.(error.message);
 }
